@@ -103,7 +103,7 @@ archive: packages ## Packs the programs with their Node, and prints the path; PL
 	@node scripts/release/archives.ts "$$PLATFORM"
 release: packages ## Builds a candidate into release/; REGISTRY=ghcr.io/example publishes it, after its conformance
 	node scripts/release.ts $(if $(filter undefined,$(origin REGISTRY)),,"$$REGISTRY")
-release-version: packages ## Prints the version, and fails unless TAG=v0.6.0 names it
+release-version: packages ## Prints the version, and fails unless TAG=v0.7.0 names it
 	@node scripts/tagged-version.ts "$$TAG"
 docs: packages ## Makes reference pages and CRDs from the code
 	node scripts/docs.ts

@@ -2,8 +2,8 @@ apiVersion: v2
 name: openbao-operator
 description: OpenBao on Kubernetes with verified backups and rehearsed restores
 type: application
-version: 0.6.0
-appVersion: 0.6.0
+version: 0.7.0
+appVersion: 0.7.0
 kubeVersion: '>=1.30.0-0'
 keywords: [openbao, vault, secrets, backup, restore, operator]
 # Those of OpenBao itself. `make release` replaces both by the address of the repository that it runs in.
@@ -17,9 +17,9 @@ annotations:
   artifacthub.io/operatorCapabilities: Full Lifecycle
   artifacthub.io/images: |
     - name: openbao-operator
-      image: openbao/openbao-operator:v0.6.0
+      image: openbao/openbao-operator:v0.7.0
     - name: backup-executor
-      image: openbao/backup-executor:v0.6.0
+      image: openbao/backup-executor:v0.7.0
     - name: openbao
       image: openbao/openbao:2.6.6
   artifacthub.io/crds: |

@@ -1,5 +1,5 @@
 /**
- * Prints the version of this checkout, and fails unless a Git tag names it: `node scripts/tagged-version.ts v0.6.0`.
+ * Prints the version of this checkout, and fails unless a Git tag names it: `node scripts/tagged-version.ts v0.7.0`.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -91,7 +91,7 @@ describe('retention', () => {
     });
 
     const rules = { maxCount: 1, keep: { yearly: 2 }, pinned: [second] };
-    const env = { BACKUP_RETENTION: String(retentionSettings(rules).retention) };
+    const env = { BACKUP_OPERATOR_RETENTION: String(retentionSettings(rules).operatorRetention) };
     const last = keyOf((await harness.run(['backup'], { env })).report);
     expect(await harness.keys()).not.toContain(third);
     const { stdout } = await harness.run(['list'], { env });

@@ -1,9 +1,11 @@
+import { IMAGE_FIELDS } from '../api/cluster/pinned-images.ts';
 import type { UnusableSecret } from '../api/cluster/status.ts';
 import type { Condition } from '../api/condition.ts';
 import type { ConditionType, Reason } from '../api/reasons.ts';
 import type { Component } from '../model/names.ts';
 import { type Action, action, type SecretPurpose } from './actions.ts';
 import type { Advice } from './advice.ts';
+import { unpin } from './on-images.ts';
 import { SEAL_KEY_FIELD } from './on-seal-keys.ts';
 import type { Subject } from './subject.ts';
 
@@ -59,6 +61,10 @@ const replaceOldVolumes: Fix = (subject) => {
   return pods.length === 0 ? describe(subject) : action('replaceVolumes', { pods, disks });
 };
 
+/** Without a pin, the executor is that of the chart's values. */
+const unpinExecutor: Fix = ({ names: { cluster }, spec }) =>
+  spec.backup?.executorImage === undefined ? [] : unpin(cluster, IMAGE_FIELDS.executor);
+
 const replaceOutsiders: Fix = ({ status }) => action('replaceVolumes', { pods: status.outsiders ?? [] });
 
 /** What to do, in this order, by the reason of a condition. */
@@ -84,6 +90,9 @@ const FIXES: Fixes<ConditionType> = {
         role: `auth/${status.backup?.loginPath ?? 'jwt'}/role/${spec.backup?.jwtAuthRole ?? 'backup'}`,
       }),
   ],
+  OtherVersion: [unpinExecutor],
+  // The message has the fix.
+  OtherCrds: [],
   TargetNotUsable: [doctor],
   LastRunFailed: [doctor, backUp],
   Late: [doctor, backUp],

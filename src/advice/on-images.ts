@@ -1,5 +1,5 @@
 import { IMAGE_FIELDS, type PinnedImage } from '../api/cluster/pinned-images.ts';
-import { action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 
 /** The patch that removes each pin, and what runs without it. */
@@ -12,15 +12,20 @@ const WITHOUT_PIN = {
   },
 } as const;
 
+/** The action that removes a pin from the spec. */
+export function unpin(cluster: string, field: PinnedImage['field']): Action {
+  return action('patchSpec', { cluster, spec: WITHOUT_PIN[field].spec });
+}
+
 /** Advice for each image of the spec that cannot be pulled. */
 export function adviceOnImages(cluster: string, pinned: readonly PinnedImage[] = []): Advice[] {
   return pinned.flatMap(({ field, image, problem }) => {
     if (problem === undefined) return [];
-    const { spec, runs } = WITHOUT_PIN[field];
+    const { runs } = WITHOUT_PIN[field];
     const says =
       `${field} pins ${image}, which cannot be pulled (${problem}). Check its name and the pull Secrets. ` +
       `To use ${runs} instead, remove the field from your manifest, and run`;
-    return { says, actions: [action('patchSpec', { cluster, spec })] };
+    return { says, actions: [unpin(cluster, field)] };
   });
 }
 

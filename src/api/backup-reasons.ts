@@ -36,6 +36,9 @@ export const BACKUP_CONDITIONS = {
         'The CronJob has a variable of others that sends backups elsewhere. ' +
         'Or the cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
       SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
+      OtherVersion:
+        'The executor has another minor version than the operator. ' +
+        '[Remove or update `executorImage`](../start/upgrading.md#pinned-executors).',
       IssuerMismatch:
         'The auth method trusts another issuer than this Kubernetes cluster. ' +
         '[Give backups their own](../back-up/backups.md#the-token-issuer).',

@@ -63,6 +63,9 @@ export const CLUSTER_CONDITIONS = {
         'Until it is fixed, the operator makes no changes.',
       ScheduleNotValid:
         'Correct the schedule or the time zone in the message. Until then the last valid schedule runs.',
+      OtherCrds:
+        'The CRDs have another minor version than the operator, which makes no changes until you ' +
+        '[apply its own](../start/upgrading.md#in-kubernetes).',
       RollingBack:
         'A [roll-back](../run/upgrades.md#roll-back) runs, or was cut off: run the command again. The ConfigMap ' +
         '`<cluster>-roll-back` is its record, and the operator makes no changes until it is finished.',

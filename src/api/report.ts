@@ -254,9 +254,11 @@ const findingSchema = z.object({
 
 /**
  * What a run of the executor did. Commands may add fields that only people read. A part that cannot be read counts as
- * missing: the executor may be of another version, and the rest of its report is still valid.
+ * missing, so that the version and the failure of any executor can be read.
  */
 const resultSchema = z.looseObject({
+  /** The version of the executor that wrote the report. */
+  executorVersion: z.string().optional().catch(undefined),
   failure: failureSchema.optional().catch(undefined),
   /** Set if fields or entries of lists were left out to fit a termination message. The log has them. */
   cut: z.boolean().optional().catch(undefined),

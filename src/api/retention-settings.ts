@@ -3,6 +3,7 @@ import { parseJson } from '../base/json.ts';
 import { parseDuration } from '../base/units.ts';
 import { ageProblem, NEVER_MINUTES } from './ages.ts';
 import { type Period, PIN, retentionProblem, retentionSchema, type RetentionSpec } from './retention.ts';
+import { OWN_VERSION, seriesOf } from './same-version.ts';
 import type { Setting } from './setting.ts';
 import { list, wholeNumber } from './setting-parsers.ts';
 
@@ -41,8 +42,18 @@ function parsePins(text: string, name: string): string[] {
  * the others delete.
  */
 function parseRetention(text: string, name: string): RetentionSpec {
+  return retentionIn(parseJson(text), name);
+}
+
+/** Parses `{"0.7":BLOCK}`. An executor of another minor version finds no block for itself, and deletes nothing. */
+function parseForVersion(text: string, name: string): RetentionSpec {
+  const blocks = parseJson(text) as Partial<Record<string, unknown>> | undefined;
+  return retentionIn(blocks?.[seriesOf(OWN_VERSION)] ?? {}, name);
+}
+
+function retentionIn(value: unknown, name: string): RetentionSpec {
   const keep = retentionSchema.shape.keep.unwrap().strict().optional();
-  const { data, error } = retentionSchema.extend({ keep }).strict().safeParse(parseJson(text));
+  const { data, error } = retentionSchema.extend({ keep }).strict().safeParse(value);
   if (data !== undefined) {
     const problem = retentionProblem(data, `${name}: `);
     if (problem !== undefined) throw new Failure('config', problem);
@@ -113,8 +124,16 @@ export const RETENTION_SETTINGS = {
     value: 'JSON',
     env: 'BACKUP_RETENTION',
     field: 'spec.backup.retention',
-    description: 'all limits and rules at once, as the operator passes them; the single settings take precedence',
+    description: 'all limits and rules at once; the single settings take precedence',
     parse: parseRetention,
+  },
+  operatorRetention: {
+    flag: 'operator-retention',
+    value: 'JSON',
+    env: 'BACKUP_OPERATOR_RETENTION',
+    field: 'spec.backup.retention',
+    description: 'the same as the operator passes it, for executors of its own minor version only',
+    parse: parseForVersion,
   },
 } as const satisfies Record<string, Setting<unknown>>;
 
@@ -122,14 +141,20 @@ export const RETENTION_SETTINGS = {
 export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof typeof RETENTION_SETTINGS)[];
 
 /** The settings that pass a `retention` block to a Job. Limits that cannot be meant are left out. */
-export function retentionSettings(block: RetentionSpec): Partial<Record<'keepLostFor' | 'retention', string>> {
+export function retentionSettings(block: RetentionSpec): Partial<Record<'keepLostFor' | 'operatorRetention', string>> {
   const { keepLostFor, ...limits } = block;
   // Each backup records keepLostFor, also if the limits are left out.
   const lost = keepLostFor === undefined || retentionProblem({ keepLostFor }) ? {} : { keepLostFor };
+  if (JSON.stringify(limits) === '{}' || retentionProblem(block) !== undefined) return lost;
   // Kubernetes expands $(NAME) in variables.
-  const retention = JSON.stringify(limits).replaceAll('$', '\\u0024');
-  return retention === '{}' || retentionProblem(block) !== undefined ? lost : { ...lost, retention };
+  const operatorRetention = JSON.stringify({ [seriesOf(OWN_VERSION)]: limits }).replaceAll('$', '\\u0024');
+  return { ...lost, operatorRetention };
 }
+
+/** The variables by which a run deletes backups. */
+export const LIMIT_VARIABLES: ReadonlySet<string> = new Set(
+  RETENTION_SETTING_NAMES.filter((name) => name !== 'keepLostFor').map((name) => RETENTION_SETTINGS[name].env),
+);
 
 /** A rule's flag as a variable, and a period without `KEEP`. Exact names only: scripts have variables of their own. */
 const MISNAMED_RULE = /^BACKUP_(MIN_?AGE|PIN(S|NED)?|(KEEP|RETENTION)_(HOUR|DAI|WEEK|MONTH|YEAR)LY)$/;

@@ -9,6 +9,7 @@ import { toned, type Words, words } from './words.ts';
 export const FAILURES = {
   internal: { exit: 1, means: 'a bug in this program; please report it' },
   config: { exit: 2, means: 'a setting or argument is missing or wrong, or a precondition is not met' },
+  'other-version': { exit: 2, means: 'operator, executor and plugin do not have the same minor version' },
   interrupted: {
     exit: 3,
     means: 'stopped by a signal or not confirmed; in the plugin also: --wait ran out, or a Job left no report',

@@ -36,6 +36,8 @@ export interface Readiness {
   readonly unapplied?: string | undefined;
 }
 
+const UNTIL_SAME_VERSION = 'Until then backups are started, but none is counted, deleted, copied or restored';
+
 /** Whether a backup could be made now. Of several obstacles it names the one to fix first. */
 export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Readiness): Finding<'BackupReady'> {
   const type = 'BackupReady';
@@ -47,6 +49,7 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
     obstacleOf('TargetNotUsable', nameProblem(backup)),
     // Without the executor, no Job can try the login or the bucket.
     obstacleOf('PodStuck', seen.image),
+    obstacleOf('OtherVersion', status.executorProblem && `${status.executorProblem}. ${UNTIL_SAME_VERSION}`),
     login?.status === 'False' ? login : undefined,
     obstacleOf('NetworkClosed', seen.storageBlocked),
     obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),

@@ -63,7 +63,7 @@ export function lossOf(pod: Stored<Pod>, now: Date): JobCondition | undefined {
 }
 
 /** Exit code of a program that was ended by SIGKILL. */
-const KILLED = 137;
+export const KILLED = 137;
 
 /** What is left of a run that could not report anything. */
 export interface Remains {

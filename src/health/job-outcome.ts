@@ -14,6 +14,7 @@ import {
   terminatedOf,
   unreportedCause,
 } from './job-failure.ts';
+import { otherVersionIn } from './other-version.ts';
 import { redirectedTo, redirectionHint, TARGET } from './target.ts';
 
 /** How a Job ended. */
@@ -54,7 +55,7 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
   if (end === undefined) return undefined;
   const succeeded = end.type === 'Complete';
   const report = readReport(terminated?.message);
-  return unlessRedirected(job, {
+  const outcome = {
     uid,
     job: name,
     succeeded,
@@ -64,7 +65,10 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
     ended: new Date(end.lastTransitionTime ?? creationTimestamp),
     target: annotations?.[TARGET],
     failure: failureOf(end, { pod, terminated }, report?.failure),
-  });
+  };
+  // Nothing is decided on the report of another version, whose fields may mean something else.
+  const failure = otherVersionIn(job, report, terminated?.message);
+  return failure ? { ...outcome, succeeded: false, report: undefined, failure } : unlessRedirected(job, outcome);
 }
 
 /**

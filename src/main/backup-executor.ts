@@ -5,7 +5,7 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { FAILURES } from '../base/failure.ts';
 import { limitYoungGeneration } from '../executor/cli/collect-garbage.ts';
 import type { Command } from '../executor/cli/command.ts';
-import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
+import { addCommand, describeProgram, type ParsedLine } from '../executor/cli/command-line.ts';
 import { COMMANDS } from '../executor/cli/commands.ts';
 import { ignoreClosedPipe, runCommand } from '../executor/cli/run.ts';
 
@@ -18,9 +18,10 @@ process.stdout.on('error', ignoreClosedPipe);
 configureZod({ jitless: true });
 
 function add(program: Program, command: Command): void {
-  addCommand(program, command, async (line) => {
+  const run = async (line: ParsedLine): Promise<void> => {
     process.exitCode = await runCommand(command, { ...line, version: packageJson.version, process });
-  });
+  };
+  addCommand(program, command, run, process.env);
 }
 
 const program = describeProgram(new Program('backup-executor').version(packageJson.version));

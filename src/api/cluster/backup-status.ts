@@ -208,6 +208,10 @@ export const backupStatusSchema = z.object({
     .string()
     .optional()
     .describe('The executor of new Jobs. When it changes, the bucket is listed again.'),
+  executorProblem: z
+    .string()
+    .optional()
+    .describe('Set while that executor has another minor version than the operator.'),
   unusable: z
     .object({
       reason: knownName<'BackupMissing' | 'BackupDamaged'>().describe('BackupMissing or BackupDamaged.'),

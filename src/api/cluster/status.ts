@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { auditDeviceSchema } from '../audit-device.ts';
 import { commonStatus, type Finding } from '../condition.ts';
 import { productSchema } from '../product.ts';
+import { OWN_VERSION, seriesOf } from '../same-version.ts';
 import { backupStatusSchema, count, time } from './backup-status.ts';
 import { diskCheckSchema } from './disk-check.ts';
 import { initFromStatusSchema } from './init-from.ts';
@@ -103,6 +104,12 @@ export const clusterStatusSchema = z.object({
     .describe('Whether the administrator that the operator created has never logged in.'),
   assignedIds: z.boolean().optional().describe('Whether the platform assigns the user and groups of pods.'),
   clusterId: z.string().optional().describe('Cluster ID of OpenBao.'),
+  // The pattern makes these CRDs refuse an operator of another minor version.
+  operatorVersion: z
+    .string()
+    .regex(new RegExp(`^${seriesOf(OWN_VERSION).replace('.', '[.]')}[.]`))
+    .optional()
+    .describe('Version of the operator. Executor, plugin and CRDs need the same minor version.'),
   certificate: z
     .object({
       secretName: z.string().describe('Its Secret, which has the CA for clients as ca.crt.'),

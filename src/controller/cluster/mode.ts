@@ -17,7 +17,7 @@ export interface StalledMode {
   readonly name: 'stalled';
   readonly failure: Failure;
   /** Reason of the condition `Stalled`, if it is not `NeedsAttention`. */
-  readonly reason?: 'RollingBack';
+  readonly reason?: 'RollingBack' | 'OtherCrds';
 }
 
 /** The mode in which a reconcile starts. */

@@ -14,7 +14,7 @@ import { modeOf, type StalledMode } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
 import { RECHECK_INTERVAL_MS } from './requeue.ts';
 import { followRollBack, type RollBackWait } from './roll-back.ts';
-import { writeBlindStatus } from './status.ts';
+import { storeOwnVersion, writeBlindStatus } from './status.ts';
 import { deleteStrayJobs } from './stray-jobs.ts';
 
 /** Milliseconds between reconciles while the operator has no permissions in the namespace. */
@@ -40,7 +40,7 @@ type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal
 export async function reconcileCluster(operator: Operator, key: Key, signal: AbortSignal): Promise<Result | undefined> {
   const { failingSince } = operator;
   try {
-    const result = await attempt(operator, key, signal);
+    const result = (await waitForCrds(operator, key, signal)) ?? (await attempt(operator, key, signal));
     failingSince.delete(key);
     return result;
   } catch (error) {
@@ -73,6 +73,17 @@ async function attempt(operator: Operator, key: Key, signal: AbortSignal): Promi
   } catch (error) {
     return handleFailure(subject, error);
   }
+}
+
+/** Reports CRDs of another version, which are not watched; undefined if the reconcile may begin. */
+async function waitForCrds(operator: Operator, key: Key, signal: AbortSignal): Promise<Result | undefined> {
+  const cluster = operator.clusters.get(key);
+  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) return undefined;
+  const subject = { operator, cluster, signal };
+  const failure = await storeOwnVersion(subject);
+  if (failure === undefined) return undefined;
+  await writeBlindStatus(subject, unobservedConditions({ name: 'stalled', failure, reason: 'OtherCrds' }));
+  return { requeueAfter: RECHECK_INTERVAL_MS };
 }
 
 /** Only reports. The members and volumes that a new cluster would see are still those of the old one. */

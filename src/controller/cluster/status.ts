@@ -1,8 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { Finding } from '../../api/condition.ts';
+import { OWN_VERSION } from '../../api/same-version.ts';
+import { Failure } from '../../base/failure.ts';
 import { mergeConditions } from '../../kube/conditions.ts';
 import type { EventDetails } from '../../kube/events.ts';
+import { KubeFailure } from '../../kube/failure.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { carriedOver, isBackupAlarm } from './carry-over.ts';
@@ -28,6 +31,28 @@ const MOMENTARY = {
 
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'signal'>;
 
+/**
+ * Stores the operator's version before it does anything else. CRDs of another minor version refuse that, as they would
+ * refuse the status of a reconcile that has already acted.
+ * @returns the failure of such CRDs
+ */
+export async function storeOwnVersion({ operator, cluster, signal }: Subject): Promise<Failure | undefined> {
+  if (cluster.status?.operatorVersion === OWN_VERSION) return undefined;
+  const status = { ...cluster.status, operatorVersion: OWN_VERSION };
+  try {
+    operator.clusters.learn(await operator.client.applyStatus(OpenBaoClusters, cluster.metadata, status, signal));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof KubeFailure && error.message.includes('operatorVersion'))) throw error;
+    return new Failure('other-version', `the CRDs are not those of this operator, which has version ${OWN_VERSION}`, {
+      hint:
+        'Upgrade the chart with crds.install=true, or apply its CRDs yourself. ' +
+        'Until then members serve and scheduled backups run, but nothing is changed or restored.',
+      cause: error,
+    });
+  }
+}
+
 /** Stores the status of a cluster that could not be observed. Its alarms stay, and all that said it was well goes. */
 export async function writeBlindStatus(subject: Subject, findings: readonly Finding[]): Promise<void> {
   const { operator, cluster } = subject;
@@ -39,7 +64,7 @@ export async function writeBlindStatus(subject: Subject, findings: readonly Find
 }
 
 /**
- * Stores the status of a cluster if it has changed. This is the only place that does. Events are recorded afterwards:
+ * Stores the status of a cluster if it has changed. Events are recorded afterwards:
  * if the write fails, the next reconcile finds the same transitions.
  * @param isBlind whether the cluster could not be observed
  * @returns the status as it is stored

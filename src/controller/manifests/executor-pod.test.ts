@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
+import { limitsVariable } from '../../api/testing/retention.ts';
 import { namesOf } from '../../model/names.ts';
 import { type ExecutorInput, executorJob } from './executor-pod.ts';
 
@@ -68,7 +69,7 @@ test('S3-7, GCS-3, AZ-5, RET-2, TUNE-1, TUNE-2: the fields of a cluster reach th
     BACKUP_CONCURRENCY: '5',
     BACKUP_GCS_PROJECT: 'p',
     BACKUP_AZURE_CONTAINER: 'c',
-    BACKUP_RETENTION: '{"maxAge":"168h"}',
+    ...limitsVariable({ maxAge: '168h' }),
   });
 });
 

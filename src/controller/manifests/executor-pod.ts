@@ -3,10 +3,12 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.ts';
 import { PERMIT, PERMIT_VARIABLES } from '../../api/permit.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
+import { forOwnVersion, OWN_VERSION } from '../../api/same-version.ts';
 import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration } from '../../base/units.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
+import { OPERATOR_VERSION } from '../../health/other-version.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { caSecretOf, type ClusterNames, type Component, labelsOf, serverAddresses } from '../../model/names.ts';
 import { backupResources } from './job-resources.ts';
@@ -40,7 +42,10 @@ export interface ExecutorInput {
   readonly isOffline?: boolean;
   /** The component label of the pod, which selects its network policy; `backup` by default. */
   readonly component?: Component;
-  /** Whether the pod replaces or deletes data, and so waits for the operator's {@link PERMIT}. */
+  /**
+   * Whether the pod replaces or deletes data. It then waits for the operator's {@link PERMIT}, and an executor of
+   * another minor version refuses its command.
+   */
   readonly needsPermit?: boolean;
   /** The time that the Job gets beyond `backup.timeout`, for the size of its data. */
   readonly extraMs?: number;
@@ -98,7 +103,7 @@ export function executorJob(input: ExecutorInput, ...args: readonly string[]): J
     template: {
       metadata: podMetadata(backup, {
         labels: labelsOf(names.cluster, component),
-        annotations: membersFor(input),
+        annotations: { ...membersFor(input), [OPERATOR_VERSION]: OWN_VERSION },
       }),
       spec: {
         ...podSpec(input, args),
@@ -134,6 +139,8 @@ export function placementOf(
 
 function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
   const { names, spec, backup, account = names.backupAccount, extras = {} } = input;
+  // Without a version, the executor takes a request for JSON for that of another plugin.
+  const namesVersion = input.needsPermit === true || args.includes('--output=json');
   return {
     serviceAccountName: account,
     automountServiceAccountToken: false,
@@ -141,7 +148,7 @@ function podSpec(input: ExecutorInput, args: readonly string[]): PodSpec {
     schedulingGates: input.needsPermit === true ? [{ name: PERMIT }] : undefined,
     securityContext: podSecurity(spec),
     initContainers: extras.initContainers,
-    containers: [executorContainer(input, args)],
+    containers: [executorContainer(input, namesVersion ? forOwnVersion(args) : args)],
     volumes: [...volumes(input), ...(extras.volumes ?? [])],
     ...placementOf(spec, backup),
     imagePullSecrets: spec.imagePullSecrets,

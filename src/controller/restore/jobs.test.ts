@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { forOwnVersion } from '../../api/same-version.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { loginOf, restoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
@@ -23,8 +24,8 @@ test('after a forced restore nothing waits long for members that stay sealed unt
     const ctx = aContext({ wanted: { force } });
     return containerOf(restoreJob(ctx, 'a.snap', loginOf(ctx)))?.args;
   };
-  expect(argsWith(true)).toEqual(['restore', 'a.snap', '--force', '--wait=20s']);
-  expect(argsWith(false)).toEqual(['restore', 'a.snap']);
+  expect(argsWith(true)).toEqual(forOwnVersion(['restore', 'a.snap', '--force', '--wait=20s']));
+  expect(argsWith(false)).toEqual(forOwnVersion(['restore', 'a.snap']));
 });
 
 test('the backup of the current data deletes no other backup: one of them is to be restored', () => {
@@ -71,7 +72,7 @@ test('a foreign key becomes neither a flag nor the value of a variable', () => {
   const key = '-$(BACKUP_BUCKET) old.snap';
   const ctx = aContext({ wanted: { source: { key } } });
   for (const job of [verifyBackupJob(ctx), restoreJob(ctx, key, loginOf(ctx))])
-    expect(containerOf(job)?.args?.[1]).toBe('/-$$(BACKUP_BUCKET) old.snap');
+    expect(containerOf(job)?.args?.find((arg) => arg.includes('old.snap'))).toBe('/-$$(BACKUP_BUCKET) old.snap');
 });
 
 test('without a pre-restore backup too, the Job gets the store, folder and origin of the cluster for its record', () => {

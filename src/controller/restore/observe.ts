@@ -132,7 +132,7 @@ async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined
 /** Why backups are not paused yet. The reconcile of a stalled cluster does not pause them. */
 function whyNotPaused({ cluster, names }: RestoreReadContext): string {
   const stalled = cluster.status?.conditions?.find(
-    ({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention',
+    ({ type, reason }) => type === 'Stalled' && (reason === 'NeedsAttention' || reason === 'OtherCrds'),
   );
   return stalled === undefined
     ? 'waiting for new backups to be paused'

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { mountAt } from '../../../simulation/openbao/mounts.ts';
+import { forOwnVersion } from '../../api/same-version.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { Job } from '../../kube/kinds.ts';
 import { OpenBaoRestores, restoreAfter } from '../../model/restores.ts';
@@ -110,7 +111,7 @@ test.each([
 ])('the Job gets a reset beside %j', (selection, flag) => {
   const ctx = aContext({ status: { key: 'a.snap' } });
   const { args } = executorIn(partialJob(ctx, { ...selection, reset: ['kept'] })) ?? {};
-  expect(args?.slice(0, 4)).toEqual(['restore', 'a.snap', flag, '--reset=kept']);
+  expect(args?.slice(0, 5)).toEqual(forOwnVersion(['restore', 'a.snap', flag, '--reset=kept']));
 });
 
 test('without the report of its Job, the result is not called either way', async () => {
@@ -124,7 +125,9 @@ test('without the report of its Job, the result is not called either way', async
 test('paths stay text, and the pod with the seal never runs the image of the restore', () => {
   const ctx = aContext({ wanted: { image: 'localhost/other' }, status: { key: 'a.snap' } });
   const container = executorIn(partialJob(ctx, { only: ['$(SECRET)', '--force'] }));
-  expect(container?.args?.slice(0, 4)).toEqual(['restore', 'a.snap', '--only=$$(SECRET)', '--only=--force']);
+  expect(container?.args?.slice(0, 5)).toEqual(
+    forOwnVersion(['restore', 'a.snap', '--only=$$(SECRET)', '--only=--force']),
+  );
   expect(container?.image).toBe(ctx.operator.settings.executorImage);
 });
 

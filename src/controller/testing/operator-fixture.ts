@@ -6,6 +6,7 @@ import { claimsSignedBy } from '../../../simulation/machine/jwt.ts';
 import { OpenBao } from '../../../simulation/openbao/openbao.ts';
 import { API_VERSION, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
+import { OWN_VERSION } from '../../api/same-version.ts';
 import { Random } from '../../base/testing/oracle.ts';
 import { Applier, ownerCheck } from '../../kube/apply.ts';
 import type { EventDetails } from '../../kube/events.ts';
@@ -160,7 +161,13 @@ export class OperatorFixture extends ApiFixture {
       data: { 'tls.crt': 'Y3J0', 'tls.key': 'a2V5', 'ca.crt': 'Y2E=' },
     });
     const kind = 'OpenBaoCluster';
-    const object = { apiVersion: API_VERSION, kind, metadata, spec: { tls, ...spec }, status } as const;
+    const object = {
+      apiVersion: API_VERSION,
+      kind,
+      metadata,
+      spec: { tls, ...spec },
+      status: { operatorVersion: OWN_VERSION, ...status },
+    } as const;
     const cluster = this.put(OpenBaoClusters, object);
     this.operator.maintenanceSchedule.record(cluster.metadata, this.operator.now(), 3_600_000);
     return cluster;

@@ -8,6 +8,7 @@ import { Program } from '../../../simulation/programs/program.ts';
 import { startJob, startMember } from '../../../simulation/world/containers.ts';
 import { World } from '../../../simulation/world/world.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { OWN_VERSION } from '../../api/same-version.ts';
 import { PersistentVolume, PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -147,7 +148,8 @@ export class RunningCluster extends OperatorFixture {
     const path = '/dev/termination-log';
     const exited = (code: number): void => {
       const report = this.changeReport?.(JSON.parse(start.files.readFileSync(path).toString()) as never);
-      if (report !== undefined) start.files.writeFileSync(path, JSON.stringify(report));
+      if (report !== undefined)
+        start.files.writeFileSync(path, JSON.stringify({ executorVersion: OWN_VERSION, ...report }));
       start.exited(report === undefined ? code : Number('failure' in report));
     };
     return startJob(this.world, { ...start, exited }, {});

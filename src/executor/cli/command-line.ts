@@ -1,4 +1,5 @@
 import { type Command as Program, Option } from 'commander';
+import { CALLER_FLAG, callerVersionIn, isSameSeries, OWN_VERSION, versionFailure } from '../../api/same-version.ts';
 import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { addHelp, addTopics, collectRepeated, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
@@ -20,7 +21,7 @@ import type { RunInput } from './run.ts';
 import { explainUnknownWord } from './unknown-words.ts';
 
 /** What a command line gives to a run. */
-export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options' | 'misspeltRule'>;
+export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options' | 'misspeltRule' | 'otherCaller'>;
 
 const GENERAL = 'General:';
 
@@ -31,6 +32,12 @@ const ARGUMENT_NAMES = { backup: '[backup]', backups: '[backups...]', path: '[pa
 const SCHEDULED: CommandOption = {
   flags: '--scheduled',
   description: 'a timer or cron has started this run, so it reports success',
+};
+
+const CALLER: CommandOption = {
+  flags: `--${CALLER_FLAG} <version>`,
+  description: 'the version of the operator or plugin that runs this command',
+  isHidden: true,
 };
 
 /** Sets up the program itself: its help with the topics, and errors that are thrown. */
@@ -58,7 +65,12 @@ export function describeProgram(program: Program): Program {
 }
 
 /** Adds a command. Its help shows its own flags, and names the topics with the others. */
-export function addCommand(program: Program, command: Command, run: (line: ParsedLine) => Promise<void>): void {
+export function addCommand(
+  program: Program,
+  command: Command,
+  run: (line: ParsedLine) => Promise<void>,
+  env: NodeJS.ProcessEnv = {},
+): void {
   const { name, summary, details, argument, examples, isHidden = false } = command;
   const names = [...command.settings, ...OUTPUT_SETTINGS];
   // A single flag is not worth a look at another page.
@@ -69,18 +81,32 @@ export function addCommand(program: Program, command: Command, run: (line: Parse
   if (argument !== undefined) sub.argument(ARGUMENT_NAMES[argument.kind], argument.description, argument.default);
   const takesBackup = argument?.kind === 'backup';
   if (takesBackup) sub.option('--backup <backup>', 'the same as the argument, as in kubectl openbao');
-  for (const own of ownOptions(command)) sub.addOption(declaredOption(own));
+  for (const own of [...ownOptions(command), CALLER]) sub.addOption(declaredOption(own));
   for (const setting of names) sub.addOption(optionFor(setting).helpGroup(headingOf(setting, topics)));
   sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup(GENERAL));
   let misspeltRule: Failure | undefined;
+  let otherCaller: Failure | undefined;
   program.hook('preSubcommand', (_program, chosen) => {
-    if (chosen === sub && command.onInvalidRules === 'runAnyway') misspeltRule = admitMisspeltRules(sub, program.args);
+    if (chosen !== sub) return;
+    if (command.onInvalidRules === 'runAnyway') misspeltRule = admitMisspeltRules(sub, program.args);
+    otherCaller = callerMismatch(program.args, env);
+    // Its flags may be unknown here, and their error would hide the cause.
+    if (otherCaller !== undefined) sub.allowUnknownOption().allowExcessArguments();
   });
   sub.action(() => {
     const given = sub.opts();
     const named = takesBackup ? backupOf(sub) : [sub.processedArgs[0] ?? []].flat().join('\n');
-    return run({ argument: named, flags: flagsOf(names, given), options: given, misspeltRule });
+    return run({ argument: named, flags: flagsOf(names, given), options: given, misspeltRule, otherCaller });
   });
+}
+
+/** The refusal of a caller of another minor version. One that asks for JSON in a pod of the operator has to name it. */
+function callerMismatch(args: readonly string[], env: NodeJS.ProcessEnv): Failure | undefined {
+  const version = callerVersionIn(args);
+  const isProgram = version !== undefined || (SETTINGS.jobName.env in env && args.includes('--output=json'));
+  if (!isProgram || isSameSeries(version)) return undefined;
+  const caller = version === undefined ? 'the plugin' : 'the operator or plugin';
+  return versionFailure([caller, version], ['the executor', OWN_VERSION]);
 }
 
 /** The backup that the argument or `--backup` names. */

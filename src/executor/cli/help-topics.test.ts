@@ -54,7 +54,7 @@ test('the explanation comes before the flags, and the examples after them', () =
 test('the first page names all topics, and nothing that serves only the operator is shown', () => {
   expect(topicsOn(outputOf('--help'))).toEqual(TOPICS);
   const pages = ['', 'backup', 'rehearse', 'recover', ...TOPICS].map((name) => outputOf('help', name));
-  expect(pages.join()).not.toMatch(/--job-name|--retention|--verified-last|--envelope|--for |check-isolation/);
+  expect(pages.join()).not.toMatch(/--job-name|--retention|--verified-last|--caller-version|--for |check-isolation/);
 });
 
 test('a misspelt flag of a topic gets a suggestion', () => {

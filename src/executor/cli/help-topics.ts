@@ -7,7 +7,7 @@ import { PARTIAL_FLAGS } from '../../recovery/common/partial-flags.ts';
 import { LOCATION_SETTINGS, OPEN_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 
 /** Settings that serve only the operator. They work, but no help shows them. */
-export const HIDDEN_SETTINGS: readonly SettingName[] = ['jobName', 'retention', 'verifiedLast'];
+export const HIDDEN_SETTINGS: readonly SettingName[] = ['jobName', 'retention', 'operatorRetention', 'verifiedLast'];
 
 const SHORT_FLAGS: Partial<Record<SettingName, string>> = { output: '-o, ', quiet: '-q, ', verbose: '-v, ' };
 

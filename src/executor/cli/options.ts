@@ -26,7 +26,7 @@ type WithValue =
   | 'asOf'
   | 'backup'
   | 'before'
-  | 'envelope'
+  | 'callerVersion'
   | 'fallback'
   | 'file'
   | 'for'

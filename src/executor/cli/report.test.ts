@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { readReport, type ReportedResult } from '../../api/report.ts';
+import { OWN_VERSION } from '../../api/same-version.ts';
 import { Failure } from '../../base/failure.ts';
 import { fitReport, MAX_REPORT, reportOf } from './report.ts';
 
@@ -8,7 +9,8 @@ describe('fitReport', () => {
     const failure = new Failure('no-leader', 'no leader', { hint: 'Wait.' });
     const text = fitReport(reportOf('backup', { data: { notes: ['a'] }, text: '' }, failure));
     expect(text).toBe(
-      '{"version":1,"command":"backup","ok":false,"failure":{"code":"no-leader","exitCode":12,' +
+      `{"version":1,"command":"backup","ok":false,"executorVersion":"${OWN_VERSION}",` +
+        '"failure":{"code":"no-leader","exitCode":12,' +
         '"message":"no leader","hint":"Wait."},"notes":["a"]}',
     );
   });
@@ -24,6 +26,7 @@ describe('fitReport', () => {
       version: 1,
       command: 'backup',
       ok: true,
+      executorVersion: OWN_VERSION,
       verified: { key: 'k' },
       cut: true,
     });

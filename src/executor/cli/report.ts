@@ -5,6 +5,7 @@ import {
   type ReportedResult,
   TOKEN_NOT_REVIEWED,
 } from '../../api/report.ts';
+import { OWN_VERSION } from '../../api/same-version.ts';
 import { MAX_NAMED_AFFECTED, type UpgradeRehearsal } from '../../api/upgrade-rehearsal.ts';
 import type { Failure } from '../../base/failure.ts';
 import { KUBERNETES, renderAll, type Unworded } from '../../base/words.ts';
@@ -28,7 +29,7 @@ export function reportOf(
 ): ExecutorReport {
   const failed = failure && reportedFailureOf(failure);
   const data = renderAll<ReportedResult>({ ...(failed && { failure: failed }), ...result?.data }, reader);
-  return { version: 1, command, ok: failure === undefined, ...data };
+  return { version: 1, command, ok: failure === undefined, executorVersion: OWN_VERSION, ...data };
 }
 
 /** A failure as a report has it. */
@@ -73,11 +74,11 @@ const TEXT_LIMITS = [1_000, 600, 400, 200, 80] as const;
 export function fitReport(report: ExecutorReport): string {
   const whole = withTextLimit(report, TEXT_LIMITS[0]);
   if (fits(whole)) return JSON.stringify(whole);
-  const { version, command, ok, failure, ...fields } = whole;
+  const { version, command, ok, executorVersion, failure, ...fields } = whole;
   const entries = Object.entries(fields);
   const essential = Object.fromEntries(entries.filter(([name]) => ESSENTIAL.includes(name)));
-  const head = { version, command, ok, failure, cut: true };
-  let fitted = shrink({ ...head, ...essential }) ?? { version, command, ok, cut: true };
+  const least = { version, command, ok, executorVersion, cut: true };
+  let fitted = shrink({ ...least, failure, ...essential }) ?? least;
   for (const [name, value] of entries.filter(([name]) => !ESSENTIAL.includes(name))) {
     if (fits({ ...fitted, [name]: value })) fitted = { ...fitted, [name]: value };
   }

@@ -30,6 +30,8 @@ export interface RunInput {
   readonly options: Options;
   /** The error of a flag that was meant as a retention rule. */
   readonly misspeltRule?: Failure | undefined;
+  /** The refusal of an operator or plugin of another minor version. */
+  readonly otherCaller?: Failure | undefined;
   readonly version: string;
   readonly process: NodeJS.Process;
 }
@@ -98,7 +100,7 @@ interface Attempted {
 /** Does the work of a command. It never throws. */
 async function attempt(
   command: Command,
-  { flags, argument, options, misspeltRule, version, process: { env, stdout } }: RunInput,
+  { flags, argument, options, misspeltRule, otherCaller, version, process: { env, stdout } }: RunInput,
   {
     settings,
     storeConflict,
@@ -108,6 +110,7 @@ async function attempt(
     signal,
   }: GivenSettings & { readonly output: Output; readonly signal: AbortSignal },
 ): Promise<Attempted> {
+  if (otherCaller !== undefined) return { failure: otherCaller };
   // A mistake in a retention rule must stop neither a backup nor a restore.
   if (failure !== undefined && (onlyRules !== true || command.onInvalidRules === 'refuse')) return { failure };
   const { log, debug, progress } = output;

@@ -19,8 +19,8 @@ async function policy(flags: GivenFlags, env: NodeJS.ProcessEnv = {}): Promise<o
 
 test('the block of a resource reaches the executor, and single settings add to it', async () => {
   const block = { maxCount: 24, minAge: '72h', keep: { daily: 14, yearly: 3 }, pinned: [PIN] };
-  const env = { BACKUP_RETENTION: String(retentionSettings(block).retention) };
-  expect(env.BACKUP_RETENTION).not.toContain('$');
+  const env = { BACKUP_OPERATOR_RETENTION: String(retentionSettings(block).operatorRetention) };
+  expect(env.BACKUP_OPERATOR_RETENTION).not.toContain('$');
   expect(await policy({}, env)).toEqual({ ...block, minAge: 72 * HOUR, abandonedAfter: 24 * HOUR });
   expect(await policy({ maxCount: '2', keepDaily: '0', pinned: 'kqzmtbxw' }, env)).toMatchObject({
     maxCount: 2,
@@ -152,7 +152,11 @@ test.each([30, 45, 60, 120])('the age %dm is minutes wherever it is given, with 
     [{ maxAge: age }, {}, ofMax],
     [{ minAge: age }, {}, { minAge: minutes * 60_000 }],
     [{}, { BACKUP_RETENTION_MAX_AGE: age }, ofMax],
-    [{}, { BACKUP_RETENTION: String(retentionSettings({ maxAge: age, minAge: '1s' }).retention) }, ofMax],
+    [
+      {},
+      { BACKUP_OPERATOR_RETENTION: String(retentionSettings({ maxAge: age, minAge: '1s' }).operatorRetention) },
+      ofMax,
+    ],
   ] as const) {
     expect(await policy(flags, env)).toMatchObject(limits);
     expect((await readSettings(flags, env)).warnings?.map(String)).toEqual([
@@ -172,4 +176,9 @@ test.each([
   ['3m15d', '3 months as 90d'],
 ])('the refusal of %s has the number that was typed', async (maxAge, hint) => {
   await expect(policy({ maxAge })).rejects.toThrow(hint);
+});
+
+test('the limits of an operator of another minor version delete nothing', async () => {
+  const env = { BACKUP_OPERATOR_RETENTION: '{"0.1":{"maxCount":1}}' };
+  expect(await policy({}, env)).toEqual(await policy({}));
 });

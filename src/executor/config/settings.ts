@@ -81,6 +81,7 @@ export async function readSettings(
     settings[name] = value;
     for (const given of sources) onGiven(given, name);
   }
+  if (settings.operatorRetention !== undefined) settings.retention ??= settings.operatorRetention;
   attempt(() => requireKnownRules(env), { isRule: true });
   attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), { isRule: true });
   warnings.push(...ambiguousAges(settings as Settings));

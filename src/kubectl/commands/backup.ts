@@ -5,7 +5,7 @@ import { adviceOnHold } from '../../advice/on-backups.ts';
 import { externalServersOf } from '../../advice/on-external.ts';
 import { makesNoBackup } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { RETENTION_SETTINGS } from '../../api/retention-settings.ts';
+import { LIMIT_VARIABLES } from '../../api/retention-settings.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { HelpText } from '../../base/help.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
@@ -93,13 +93,9 @@ export async function backUpNow(
   return { job: jobName, ...(hasBackup(outcome) && backup && { key: backup.key }) };
 }
 
-const LIMITS: readonly string[] = (['maxCount', 'maxAge', 'retention'] as const).map(
-  (name) => RETENTION_SETTINGS[name].env,
-);
-
 /** The Job without its retention limits, so that it keeps every backup. */
 function withoutLimits(job: KubeManifest<Job>): KubeManifest<Job> {
-  const env = executorIn(job)?.env?.filter(({ name }) => !LIMITS.includes(name));
+  const env = executorIn(job)?.env?.filter(({ name }) => !LIMIT_VARIABLES.has(name));
   return { ...job, spec: { ...job.spec, template: templateWith(job, { env }) } };
 }
 

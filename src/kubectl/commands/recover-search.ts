@@ -42,7 +42,7 @@ export async function search(source: ClusterBackups, path: string, options: Reco
   const flags = [...searchFlags(options, source), ...executorAsOfFlags(options)];
   const key = await createOneTimeKey();
   const report = await source
-    .runExecutor(['recover', `--for=${key.publicKey}`, '--envelope=jwe', ...flags, '--', path])
+    .runExecutor(['recover', `--for=${key.publicKey}`, ...flags, '--', path])
     .catch((error: unknown) => {
       if (asFailure(error).code === 'object-missing') source.onMiss?.();
       throw error;

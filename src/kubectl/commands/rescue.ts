@@ -11,6 +11,7 @@ import type { RescueFlags } from '../rescue/plan.ts';
 import { rescue, type RescueContext, untilRescued } from '../rescue/rescue.ts';
 import { serversThrough } from '../rescue/servers.ts';
 import { findCluster } from '../state/find-cluster.ts';
+import { requireSameOperator } from '../state/operator.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 const HELP: HelpText = {
@@ -53,6 +54,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
     .action(async (name: string | undefined, options: RescueFlags & { readonly yes?: boolean }) => {
       const access = await connect('change');
       const cluster = await findCluster(access, name);
+      requireSameOperator(cluster);
       const own = { cluster: cluster.metadata.name };
       const commands: Commands = {
         // Without --yes: the next run has another question.

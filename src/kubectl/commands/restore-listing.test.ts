@@ -1,5 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { forOwnVersion } from '../../api/same-version.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import { executorIn } from '../../health/job-failure.ts';
@@ -65,7 +66,7 @@ test.each([
   const { restore, all } = scene(TAKES_KEY);
   expect(await restore(line)).toMatch(new RegExp(`Backup ${KEY} made .*${row.finished}`));
   const { args, env = [] } = executorIn(runForReport.mock.calls[0]?.[1] ?? {}) ?? {};
-  expect(args).toEqual(['list', '--output=json', '--quiet', ...flags]);
+  expect(args).toEqual(forOwnVersion(['list', '--output=json', '--quiet', ...flags]));
   expect(env.some(({ value }) => value === 'far')).toBe('copy' in store);
   expect(await restore(line)).toContain('is this restore');
   expect(all().map(({ spec, metadata }) => [spec?.source, metadata.annotations])).toEqual([

@@ -18,6 +18,7 @@ import { type SelectionFlags } from '../state/choose-backup.ts';
 import { findRepeated, orderedRestores } from '../state/earlier-restores.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
+import { requireSameOperator } from '../state/operator.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
 import { addWaitOption, asOfOption } from './flags.ts';
 import { repeatCommand } from './repeat.ts';
@@ -80,6 +81,7 @@ export function restoreCommand(context: Context): Command {
       const { name, ...named } = readOperands(command.args, flags, clusters, access);
       const options = { ...flags, ...named };
       const cluster = await findAppliedCluster(access, name, { log, signal });
+      requireSameOperator(cluster);
       const view = viewOf(command, access, cluster.metadata.name, options);
       const restores = await listIfAllowed(access, OpenBaoRestores, []);
       const selected = partialSpecOf(options, context.process.env);

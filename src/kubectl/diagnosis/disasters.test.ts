@@ -96,7 +96,7 @@ test.each([
 test('a cluster that waits for a choice has the command for it', () => {
   const annotation = `openbao.org/init-from-${stateOf('prod').cluster.metadata.uid}`;
   const init = { ...condition('Initialized', 'False', 'SourceInUse'), message: `${annotation}=a.snap` };
-  const { attention } = day({ conditions: [...WAITING, init] }, { pods: [] });
+  const { attention } = day({ conditions: [...WAITING, init], initFrom: { awaitsChoice: true } }, { pods: [] });
   expect(commandsOf(attention)).toEqual([`annotate openbaocluster prod --overwrite ${annotation}=KEY`]);
 });
 

@@ -3,7 +3,9 @@ import { attentionFor, hintsFor, observedAdvice } from '../../advice/attention.t
 import { recentRestores } from '../../advice/on-restores.ts';
 import { adviceSubject } from '../../advice/subject.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { blockingStall } from '../../api/condition.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
+import { sentence } from '../../base/failure.ts';
 import { failedRuns } from '../../health/history.ts';
 import { lastOpenedWithKeys } from '../../health/opened-with-keys.ts';
 import { isTrue } from '../../kube/conditions.ts';
@@ -11,6 +13,7 @@ import type { Stored } from '../../kube/object.ts';
 import type { Member } from '../../model/members.ts';
 import { type ShownSpec, shownSpecOf } from '../../model/shown-spec.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
+import { operatorMismatch } from '../state/operator.ts';
 import { adviceOnStaleness, type Staleness, stalenessOf } from './staleness.ts';
 
 /** The summary of a cluster that `status` prints, also as JSON. Times are as in the API. */
@@ -137,13 +140,20 @@ export function overviewOf(state: ClusterState): Overview {
 export function attentionIn(state: ClusterState): Advice[] {
   const subject = adviceSubject(state);
   const onStaleness = adviceOnStaleness(state);
-  const all = attentionFor(subject);
+  const all = [...adviceOnOperatorVersion(state), ...attentionFor(subject)];
   if (onStaleness.length === 0) return all;
   const observed = new Set(observedAdvice(subject).map(({ says }) => says));
   return [
     ...onStaleness,
     ...all.map((advice): Advice => (observed.has(advice.says) ? advice : { ...advice, isStale: true })),
   ];
+}
+
+function adviceOnOperatorVersion({ cluster }: ClusterState): Advice[] {
+  const failure = operatorMismatch(cluster);
+  // The advice on the condition Stalled has that cause.
+  const isShown = blockingStall(cluster.status?.conditions)?.reason === 'OtherCrds';
+  return failure === undefined || isShown ? [] : [{ says: sentence(failure), actions: [] }];
 }
 
 /** Whether the pods show that no member leads. They show a restart before the condition `Ready` does. */

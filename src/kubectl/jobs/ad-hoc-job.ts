@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { forOwnVersion } from '../../api/same-version.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { type CronJob, Job } from '../../kube/kinds.ts';
@@ -62,7 +63,7 @@ export function withCommand(
       suspend: false,
       activeDeadlineSeconds: seconds,
       ttlSecondsAfterFinished: seconds,
-      template: templateWith(job, command),
+      template: templateWith(job, command.command ? command : { ...command, args: forOwnVersion(command.args ?? []) }),
     },
   };
 }

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { forOwnVersion } from '../../api/same-version.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { checkJob, reportInLog } from './check.ts';
@@ -41,7 +42,7 @@ test('the Job of a check has the settings of backups, does not count as one, and
   expect(spec?.template.metadata?.labels).toEqual(BACKUP);
   expect(spec?.template.spec?.containers).toMatchObject([
     { args: ['serve'] },
-    { args: ['check', '--output=json'], env: [{ value: 'b' }] },
+    { args: forOwnVersion(['check', '--output=json']), env: [{ value: 'b' }] },
   ]);
 });
 

@@ -34,6 +34,7 @@ export function runForReport(
 ): Promise<JobOutcome> {
   return withJob(access, manifest, signal, async (job) => {
     const outcome = await untilEnded(access, job, { log, signal, startTimeout: START_TIMEOUT_MS });
+    if (outcome.failure?.code === 'other-version') return outcome;
     return { ...outcome, report: (await readLoggedReport(access, job.metadata.name, signal)) ?? outcome.report };
   });
 }

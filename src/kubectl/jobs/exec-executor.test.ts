@@ -2,7 +2,6 @@ import { expect, test } from '@jest/globals';
 import { failureWithoutReport } from './exec-executor.ts';
 
 test.each([
-  [2, 'older than this plugin'],
   [137, 'ran out of memory'],
   [1, 'pods/exec'],
 ])('without a report, the exit code %i decides the hint, whatever the text', (code, hint) => {
@@ -12,9 +11,10 @@ test.each([
   });
 });
 
-test('an executor that does not know a flag is named by its image', () => {
-  expect(failureWithoutReport(2, "error: unknown option '--recursive'", 'executor:v0.1.0')).toMatchObject({
-    message: "executor:v0.1.0: error: unknown option '--recursive'",
+test('an executor that does not know the flag for the version is named by its image', () => {
+  expect(failureWithoutReport(2, "error: unknown option '--caller-version=0.7.0'", 'executor:v0.1.0')).toMatchObject({
+    code: 'other-version',
+    message: expect.stringContaining('the executor executor:v0.1.0 is older'),
     hint: expect.stringContaining('spec.backup.executorImage'),
   });
 });

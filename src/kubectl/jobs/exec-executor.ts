@@ -3,11 +3,13 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { allowedDataMs } from '../../api/data-time.ts';
 import { LIVE_INPUT } from '../../api/preview.ts';
 import { readReport, type ReportedResult } from '../../api/report.ts';
+import { forOwnVersion, OWN_VERSION, versionFailure } from '../../api/same-version.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
-import { Failure, FAILURES } from '../../base/failure.ts';
+import { Failure } from '../../base/failure.ts';
 import { note } from '../../base/words.ts';
 import { latestBackupBytes } from '../../health/history.ts';
-import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
+import { EXECUTOR, executorIn, KILLED } from '../../health/job-failure.ts';
+import { lacksCallerFlag } from '../../health/other-version.ts';
 import type { Stored } from '../../kube/object.ts';
 import { withNextProgram } from '../../model/sandbox-programs.ts';
 import type { Access } from '../connection/access.ts';
@@ -77,7 +79,12 @@ export async function execInSandboxPod(
       const target = ['exec', pod, ...stdin, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
       // Keep the report out of the pod's termination message.
       const flags = ['--output=json', '--report-file=/dev/null', ...file, ...(sandbox ? ['--sandbox'] : [])];
-      const ended = await runKubectl([...target, command, ...flags, ...args], signal, input, takeProgress);
+      const ended = await runKubectl(
+        [...target, ...forOwnVersion([command, ...flags, ...args])],
+        signal,
+        input,
+        takeProgress,
+      );
       const report = readReport(ended.output);
       for (const text of report?.sandboxNotes ?? []) log(note(text));
       return { ...ended, report };
@@ -117,31 +124,21 @@ export function reportedFailure({ failure, verdict }: ReportedResult, view: Choi
   return verdict?.candidates?.length ? reported.with({ hint: choiceHint(verdict, view) }) : reported;
 }
 
-/** @throws {Failure} `config`, for a report that lacks the result of its command */
+/** @throws {Failure} `internal`, for a report that lacks the result of its command */
 export function unreadableResult(): never {
-  throw new Failure('config', 'the backup executor sent no result that this plugin can read', {
-    hint: 'It has another version than this plugin: upgrade the older one.',
-  });
+  throw new Failure('internal', 'the backup executor sent no result that this plugin can read');
 }
 
-/** Hints by the exit code of `kubectl exec`, which passes on that of the command. */
-const HINTS: Readonly<Record<number, string>> = {
-  // An executor exits with this code, and without a report, for an unknown command or flag.
-  [FAILURES.config.exit]:
-    'The backup executor of the cluster is older than this plugin: ' +
-    'upgrade the operator and spec.backup.executorImage, or use the plugin of that version.',
-  // SIGKILL
-  137:
-    'The executor was killed: its pod was deleted, reached its deadline, or ran out of memory. ' +
-    'Continue a long search with --before, or raise the limits in spec.backup.rehearsal.resources.',
-};
-
 /** Explains a `kubectl exec` that ended without a report. */
-export function failureWithoutReport(code: number, errors: string, image?: string): Failure {
+export function failureWithoutReport(code: number, errors: string, image = ''): Failure {
+  if (lacksCallerFlag(errors)) return versionFailure([`the executor ${image}`, undefined], ['the plugin', OWN_VERSION]);
   const [firstLine = ''] = errors.trim().split('\n');
   // eslint-disable-next-line local/no-command-texts -- It names what has failed.
-  const where = code === FAILURES.config.exit && image !== undefined ? image : 'kubectl exec';
-  return new Failure('config', `${where}: ${firstLine || 'it ended without a report'}`, {
-    hint: HINTS[code] ?? 'Check that you may create pods/exec in this namespace.',
+  return new Failure('config', `kubectl exec: ${firstLine || 'it ended without a report'}`, {
+    hint:
+      code === KILLED
+        ? 'The executor was killed: its pod was deleted, reached its deadline, or ran out of memory. ' +
+          'Continue a long search with --before, or raise the limits in spec.backup.rehearsal.resources.'
+        : 'Check that you may create pods/exec in this namespace.',
   });
 }

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { backupListing } from '../../api/backup-rows.ts';
+import { forOwnVersion } from '../../api/same-version.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -19,7 +20,7 @@ test('the Job has the settings of backups, and asks for no manifests', () => {
     spec: { jobTemplate: { spec: { template: { spec: { containers } } } } },
   };
   expect(listJob(cronJob as unknown as Stored<CronJob>, 'bao').spec?.template.spec?.containers).toEqual([
-    { name: EXECUTOR, args: ['list', '--output=json', '--quiet'], env },
+    { name: EXECUTOR, args: forOwnVersion(['list', '--output=json', '--quiet']), env },
   ]);
 });
 

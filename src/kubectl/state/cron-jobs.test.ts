@@ -1,11 +1,12 @@
 import { expect, test } from '@jest/globals';
+import { limitsVariable } from '../../api/testing/retention.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
 import { findAppliedCronJob } from './cron-jobs.ts';
 
 const pinned = ['kqzmtbxw'];
-const LIMIT = { BACKUP_RETENTION: '{"maxCount":3}' };
+const LIMIT = limitsVariable({ maxCount: 3 });
 
 function find(retention: object | undefined, variables: Record<string, string>): Promise<unknown> {
   const { cluster } = stateOf('prod');
@@ -26,7 +27,7 @@ test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, { maxCount: 3, keepLostFor
 
 test.each<[string, object, Record<string, string>]>([
   ['has the same limit', { maxCount: 3 }, LIMIT],
-  ['has the same rules', { maxCount: 3, pinned }, { BACKUP_RETENTION: JSON.stringify({ maxCount: 3, pinned }) }],
+  ['has the same rules', { maxCount: 3, pinned }, limitsVariable({ maxCount: 3, pinned })],
   ['has only keepLostFor', { maxCount: 3, keepLostFor: '30d' }, { BACKUP_KEEP_LOST_FOR: '30d' }],
   ['deletes nothing', { maxCount: 3 }, {}],
 ])('a backup starts if the CronJob %s', async (_what, retention, variables) => {

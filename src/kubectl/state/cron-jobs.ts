@@ -3,7 +3,7 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Condition } from '../../api/condition.ts';
 import type { ConditionType } from '../../api/reasons.ts';
 import { retentionSchema } from '../../api/retention.ts';
-import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
+import { LIMIT_VARIABLES, RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { words } from '../../base/words.ts';
 import { executorIn } from '../../health/job-failure.ts';
@@ -12,6 +12,7 @@ import type { Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { type Access, type ReadOnlyClient } from '../connection/access.ts';
+import { operatorMismatch } from './operator.ts';
 
 /**
  * The CronJob that makes the backups of a cluster.
@@ -76,7 +77,8 @@ export async function findAppliedCronJob(
   cluster: Stored<OpenBaoCluster>,
 ): Promise<Stored<CronJob>> {
   const cronJob = await findBackupCronJob(access, cluster);
-  if (hasStaleRetention(cronJob, cluster)) throw staleRetention(access, cronJob.metadata.name);
+  if (hasStaleRetention(cronJob, cluster))
+    throw operatorMismatch(cluster) ?? staleRetention(access, cronJob.metadata.name);
   return cronJob;
 }
 
@@ -94,22 +96,15 @@ function staleRetention(access: Access<ReadOnlyClient>, cronJob: string): Failur
   );
 }
 
-/** The variables of retention by which a run deletes. */
-const LIMITS: ReadonlySet<string> = new Set(
-  Object.values(RETENTION_SETTINGS).flatMap((setting) =>
-    setting === RETENTION_SETTINGS.keepLostFor ? [] : setting.env,
-  ),
-);
-
 /**
  * Whether a CronJob has another retention than the spec. A CronJob without limits deletes nothing, whatever the spec
  * has.
  */
 function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoCluster>): boolean {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
-  const limits = env.filter(({ name }) => LIMITS.has(name));
+  const limits = env.filter(({ name }) => LIMIT_VARIABLES.has(name));
   const { data = {} } = retentionSchema.safeParse(shownSpecOf(cluster).backup?.retention);
-  const { keepLostFor, retention } = retentionSettings(data);
+  const { keepLostFor, operatorRetention } = retentionSettings(data);
   const applied = env.find(({ name }) => name === RETENTION_SETTINGS.keepLostFor.env)?.value;
-  return limits.some(({ value }) => value !== retention || applied !== keepLostFor);
+  return limits.some(({ value }) => value !== operatorRetention || applied !== keepLostFor);
 }

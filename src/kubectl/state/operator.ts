@@ -1,3 +1,7 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { findCondition } from '../../api/condition.ts';
+import { isSameSeries, OWN_VERSION, versionFailure } from '../../api/same-version.ts';
+import { Failure } from '../../base/failure.ts';
 import { Deployment } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { ReadOnlyClient } from '../connection/access.ts';
@@ -45,4 +49,23 @@ function isOperatorFor({ spec }: Stored<Deployment>, namespace: string): boolean
     variables.some(({ name }) => name === 'OPERATOR_EXECUTOR_IMAGE') &&
     (!watched || watched.split(/[\s,]+/).includes(namespace))
   );
+}
+
+/** Why this plugin does not work with the operator of a cluster; undefined too if none has processed the cluster. */
+export function operatorMismatch({ status = {} }: Pick<OpenBaoCluster, 'status'>): Failure | undefined {
+  const { operatorVersion, conditions } = status;
+  if (conditions === undefined || isSameSeries(operatorVersion)) return undefined;
+  const stalled = findCondition(conditions, 'Stalled');
+  // Such CRDs keep the operator from storing its version.
+  if (stalled?.reason === 'OtherCrds') return new Failure('other-version', stalled.message);
+  return versionFailure(['the operator', operatorVersion], ['the plugin', OWN_VERSION]);
+}
+
+/**
+ * For commands that replace data or keys together with the operator.
+ * @throws {Failure} `other-version`
+ */
+export function requireSameOperator(cluster: Pick<OpenBaoCluster, 'status'>): void {
+  const failure = operatorMismatch(cluster);
+  if (failure !== undefined) throw failure;
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import type { Given } from '../../../simulation/kubernetes/api-server.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
+import { OWN_VERSION } from '../../api/same-version.ts';
 import { merge } from '../../api/testing/examples.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { Deployment, Pod } from '../../kube/kinds.ts';
@@ -16,6 +17,9 @@ export const RECORDED = JSON.parse(readFileSync(join(import.meta.dirname, 'clust
   string,
   Recorded
 >;
+
+for (const { cluster } of Object.values(RECORDED))
+  Object.assign(cluster.status ?? {}, { operatorVersion: OWN_VERSION });
 
 /** The state of a recorded cluster, with a running operator. */
 export function stateOf(name: string, more: Partial<ClusterState> = {}): ClusterState {

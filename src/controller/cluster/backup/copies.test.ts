@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../../api/cluster/backup.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
+import { limitsVariable } from '../../../api/testing/retention.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
@@ -78,7 +79,7 @@ test('each backup starts one Job for a copy, which gets both stores and no login
   expect(JSON.parse(metadata?.annotations?.['openbao.org/copy-to'] ?? '')).toMatchObject({
     provider: 'gcs',
     bucket: 'far',
-    retention: JSON.stringify(retention),
+    'operator-retention': limitsVariable(retention).BACKUP_OPERATOR_RETENTION,
     'credentials-dir': '/var/run/openbao/copy-credentials',
   });
   expect(JSON.stringify(spec)).not.toMatch(/BAO_|BACKUP_RETENTION|serviceAccountToken/);

@@ -232,6 +232,6 @@ test('an ambiguous age reaches the CronJob with one warning', async () => {
   const notes: string[] = [];
   const retention = { maxAge: '60m' };
   const kube = await withBackups(notes, { retention });
-  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain(JSON.stringify('{"maxAge":"60m"}'));
+  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain(String.raw`{\"maxAge\":\"60m\"}`);
   expect(notes.filter((note) => note.includes('maxAge: "60m" counts as minutes'))).toHaveLength(1);
 });

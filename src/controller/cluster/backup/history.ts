@@ -1,3 +1,4 @@
+import { sentence } from '../../../base/failure.ts';
 import { withoutAcceptedHolds } from '../../../health/earlier-targets.ts';
 import {
   afterInventory,
@@ -12,6 +13,7 @@ import {
   withReplacedServers,
 } from '../../../health/history.ts';
 import { assessLoss, type BucketSighting } from '../../../health/intact.ts';
+import { executorIn } from '../../../health/job-failure.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
 import {
   afterListing,
@@ -26,7 +28,7 @@ import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import { isRestoreOf } from '../../../model/restores.ts';
 import { ACCEPTED } from '../../../printed/kubectl.ts';
-import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
+import { isOverlapped, outcomesOf, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { initCondition, ownFolder } from '../init/state.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
@@ -61,16 +63,27 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
   const hasMissed = uncountedOutcomes(before, misses).length > 0;
-  // Another executor may judge the same backups differently, and it is the one that would restore them.
+  // A listing shows the version of another executor before a backup or a restore needs it.
   const executorImage = executorInput(ctx, observed.spec).image;
   const listedTime =
     hasMissed || (before.executorImage ?? executorImage) !== executorImage ? undefined : status.listedTime;
+  const executorProblem = executorProblemOf(before, [...observed.inventories, ...observed.backups], executorImage);
   // Jobs that are gone cannot be counted again, so their UIDs are dropped.
   const countedJobs = [...listings, ...backups, ...misses].map(({ uid }) => uid).sort();
   return {
-    status: { ...status, nextRun, dueSince, listedTime, executorImage, countedJobs },
+    status: { ...status, nextRun, dueSince, listedTime, executorImage, executorProblem, countedJobs },
     events: [...history.events, ...predecessorEvents(before, status)],
   };
+}
+
+/** Why the executor `image` does not work with the operator, according to the last of its runs that shows it. */
+function executorProblemOf(before: BackupStatus, runs: readonly Run[], image: string): string | undefined {
+  const ofImage = outcomesOf(runs.filter(({ job }) => executorIn(job)?.image === image));
+  const last = uncountedOutcomes(before, ofImage).findLast(
+    ({ report, failure }) => report !== undefined || failure?.code === 'other-version',
+  );
+  if (last === undefined) return before.executorImage === image ? before.executorProblem : undefined;
+  return last.failure?.code === 'other-version' ? sentence(last.failure) : undefined;
 }
 
 /** What is known about the data of external servers, with the backups that restores have sent to them. */

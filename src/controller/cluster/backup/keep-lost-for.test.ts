@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../../api/cluster/backup.ts';
+import { limitsVariable } from '../../../api/testing/retention.ts';
 import { executorIn } from '../../../health/job-failure.ts';
 import { CronJob, type Job } from '../../../kube/kinds.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
@@ -28,8 +29,8 @@ function cronJobWith(retention: object) {
 }
 
 test.each([
-  [{ maxCount: 3 }, { BACKUP_RETENTION: '{"maxCount":3}' }],
-  [{ maxCount: 3, minAge: '1h' }, { BACKUP_RETENTION: '{"maxCount":3,"minAge":"1h"}' }],
+  [{ maxCount: 3 }, limitsVariable({ maxCount: 3 })],
+  [{ maxCount: 3, minAge: '1h' }, limitsVariable({ maxCount: 3, minAge: '1h' })],
   [{ maxAge: '6m' }, {}],
 ])('beside %j, backups get keepLostFor in a variable of its own', (limits, variables) => {
   expect(retentionOf(cronJobWith({ ...limits, keepLostFor }).spec.jobTemplate)).toEqual({

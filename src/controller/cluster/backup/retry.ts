@@ -1,3 +1,4 @@
+import type { FailureCode } from '../../../base/failure.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import { steadyBackoffDelay } from '../../../kube/backoff.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -33,11 +34,12 @@ export function retryTime(
   return Date.parse(lastAttemptTime) >= due ? afterFailure(status) : due + START_MS;
 }
 
+/** Failures of runs that may have stored their backup. Another run would end in the same way. */
+const NOT_REPEATED: ReadonlySet<string> = new Set<FailureCode>(['backup-unusable', 'other-version']);
+
 /** When to repeat a failed backup, in milliseconds since 1970; undefined if it is not repeated. */
 function afterFailure({ consecutiveFailures = 0, lastFailure }: BackupStatus): number | undefined {
-  // That run has stored its backup, in a wrong place. Another one would do the same.
-  if (consecutiveFailures === 0 || lastFailure === undefined || lastFailure.code === 'backup-unusable')
-    return undefined;
+  if (consecutiveFailures === 0 || lastFailure === undefined || NOT_REPEATED.has(lastFailure.code)) return undefined;
   return Date.parse(lastFailure.time) + retryDelay(consecutiveFailures);
 }
 

@@ -68,7 +68,7 @@ describe('recover', () => {
 
   test('sends an item only encrypted', async () => {
     const key = await createOneTimeKey();
-    const { stdout } = await recover('team/sys/policy/web', `--for=${key.publicKey}`, '--envelope=jwe', '-ojson');
+    const { stdout } = await recover('team/sys/policy/web', `--for=${key.publicKey}`, '-ojson');
     const found = await key.decrypt((JSON.parse(stdout) as { envelope: string }).envelope);
 
     expect(stdout).not.toContain('the web');

@@ -59,11 +59,6 @@ export const recoverCommand: Command = {
       description: 'encrypt the secret for the program that gave this key: kubectl openbao recover',
       isHidden: true,
     },
-    {
-      flags: '--envelope <format>',
-      description: 'with --for: the format of the encrypted secret, jwe',
-      isHidden: true,
-    },
   ],
   examples: [
     {
@@ -130,8 +125,7 @@ export async function runRecover(
 ): Promise<CommandResult> {
   const { argument, options, env } = input;
   // The plugin has applied its user's namespace.
-  if (typeof options.for === 'string')
-    return encryptForPlugin(options.for, options, () => search(secretPath('', argument)));
+  if (typeof options.for === 'string') return encryptForPlugin(options.for, () => search(secretPath('', argument)));
   const path = secretPath(namespaceIn(env), argument);
   // Only a write needs the client of the live server.
   const withLive = writesToServer(options) ? (await import('../live-server.ts')).liveServerOf(input) : undefined;
@@ -186,30 +180,9 @@ async function failureOfMiss(input: CommandInput, miss: Miss): Promise<Failure> 
 }
 
 /** Searches, and encrypts the result for the plugin. A miss is encrypted too: the plugin decides who may see it. */
-async function encryptForPlugin(
-  key: string,
-  options: CommandInput['options'],
-  find: () => Promise<Found>,
-): Promise<CommandResult> {
-  requireJwe(options.envelope);
+async function encryptForPlugin(key: string, find: () => Promise<Found>): Promise<CommandResult> {
   const { encryptorFor } = await import('../../../recovery/common/envelope.ts');
   const encrypt = await encryptorFor(key);
   const envelope = await encrypt(await find());
   return { data: { envelope }, text: 'Add --output=json to get the secret.' };
-}
-
-/**
- * Fails unless the plugin asks for JWE. Plugins that do not name a format can neither read JWE nor escape the path that
- * they write to.
- */
-function requireJwe(format: unknown): void {
-  if (format === 'jwe') return;
-  const isOlder = format === undefined;
-  throw new Failure(
-    'config',
-    `the kubectl plugin is ${isOlder ? 'older' : 'newer'} than the backup executor of this cluster`,
-    {
-      hint: 'Install the plugin of the same version as the executor.',
-    },
-  );
 }

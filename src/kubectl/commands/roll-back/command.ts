@@ -15,6 +15,7 @@ import { unreadableResult } from '../../jobs/exec-executor.ts';
 import { resolveBackupName } from '../../jobs/list.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { findAppliedCluster, findCluster, listClusters, severalClusters } from '../../state/find-cluster.ts';
+import { requireSameOperator } from '../../state/operator.ts';
 import { backUpNow } from '../backup.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { beginRollBack, isUntouched, type RollBackOrder } from './begin.ts';
@@ -70,6 +71,7 @@ async function rollBack(context: Context, given: string | undefined, flags: Roll
   if (earlier !== undefined && isToBeFinished(earlier, cluster))
     return finish(access, await resume(context, earlier, flags), context);
   const applied = await findAppliedCluster(access, name, { log, signal });
+  requireSameOperator(applied);
   const backup = flags.backup ?? (earlier?.successor === undefined ? earlier?.key : undefined);
   const order = await prepare(context, access, applied, { ...flags, backup });
   signal.throwIfAborted();

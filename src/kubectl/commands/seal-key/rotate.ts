@@ -26,6 +26,7 @@ import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state
 import { type Access } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
+import { requireSameOperator } from '../../state/operator.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { describePause, followRotation, readRotationState, type RotationResult } from './follow.ts';
 import { readSealKeyFile } from './read.ts';
@@ -51,7 +52,9 @@ export function sealKeyRotateCommand({ connect, process, output, log, signal }: 
     .action(async (name: string | undefined, { file, yes }: { readonly file?: string; readonly yes?: boolean }) => {
       const access = await connect('change');
       const ask = (question: Question) => (yes === true ? Promise.resolve() : confirm(question, process, signal));
-      output(await requestRotation(access, await findCluster(access, name), { file, ask, log, signal }));
+      const cluster = await findCluster(access, name);
+      requireSameOperator(cluster);
+      output(await requestRotation(access, cluster, { file, ask, log, signal }));
     });
 }
 
