@@ -21,7 +21,7 @@ annotations:
     - name: backup-executor
       image: openbao/backup-executor:v0.7.0
     - name: openbao
-      image: openbao/openbao:2.6.6
+      image: openbao/openbao:2.7.4
   artifacthub.io/crds: |
     - kind: OpenBaoCluster
       version: v1alpha1

@@ -19,7 +19,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # One row for each minor version of docs/start/installation.md. Tests run `version` and upgrade clusters to `next`.
+        # Each supported minor version, and the two before them, whose clusters still have to run and to be upgraded.
+        # Tests run `version` and upgrade clusters to `next`.
         include:
           - { version: 2.4.4, next: 2.5.5 }
           # Members of 2.5 and of 2.6.0 to 2.6.2 lose each other's heartbeats.

@@ -80,19 +80,19 @@ test('a release is built, then tested, then published', () => {
 describe('the matrix of OpenBao versions', () => {
   const rows = workflow('versions.yml').jobs.openbao?.strategy?.matrix.include ?? [];
 
-  test('has a row for each supported minor version', () => {
+  test('has a row for each minor version from 2.4 to the newest supported one', () => {
     const [, major = '', first, last] =
       /\| (\d+)\.(\d+) to \1\.(\d+) +\|/.exec(read('docs/start/installation.md')) ?? [];
     const minors = Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index);
     expect(minors).not.toEqual([]);
     expect(rows.map(({ version }) => version.replace(/\.\d+$/, ''))).toEqual(
-      minors.map((minor) => `${major}.${minor}`),
+      [4, 5, ...minors].map((minor) => `${major}.${minor}`),
     );
   });
 
-  test("includes the chart's default", () => {
+  test("upgrades to the chart's default", () => {
     const { openbao } = parse(read('chart/values.yaml')) as { openbao: { defaultVersion: string } };
-    expect(rows.map(({ version }) => version)).toContain(openbao.defaultVersion);
+    expect(rows.map(({ next }) => next)).toContain(openbao.defaultVersion);
   });
 
   test.each(rows)('can upgrade $version to $next', ({ version, next }) => {

@@ -121,7 +121,7 @@ test.each(['status --wait=5m', 'backup --wiat'])('%s has an unknown option', (li
   expect(() => parsed(line)).toThrow('unknown option');
 });
 
-test.each([['rehearse --upgrade-to=./bao', 'is neither a version nor an image', '2.6.6']])(
+test.each([['rehearse --upgrade-to=./bao', 'is neither a version nor an image', '2.7.4']])(
   'refuses %s before it connects',
   async (line, message, hint) => {
     await expect(newProgram().parseAsync(line.split(' '), { from: 'user' })).rejects.toMatchObject({

@@ -20,6 +20,14 @@ export const CRITICAL_ADVISORIES: readonly Advisory[] = [
   { id: 'GHSA-cpj3-3r2f-xj59', fixedIn: ['2.5.2'] },
 ];
 
+/** The oldest minor version that still gets fixes. OpenBao fixes only its latest one. */
+const OLDEST_MAINTAINED = '2.7.0';
+
+/** Whether a version of OpenBao belongs to a minor version that gets no more fixes. */
+export function isUnmaintained(version: string | undefined): boolean {
+  return isOlder(version, OLDEST_MAINTAINED);
+}
+
 /** The known critical advisories of a version of OpenBao, the newest first; none for what is no version. */
 export function criticalAdvisoriesOf(version: string | undefined): readonly Advisory[] {
   return CRITICAL_ADVISORIES.filter(({ fixedIn }) => {

@@ -111,6 +111,7 @@ test('a namespace for hardened clusters takes no others, and its clusters report
   const { message } = await untilCondition(space(), 'bao', { type: 'ProductionReady', status: 'False' });
   expect(message).toContain('spec.backup.schedule');
   expect(/spec\.version: .*GHSA-j6wc-jpvg-xfxq/.test(message)).toBe(isOlder(VERSIONS.openbao, '2.6.3'));
+  expect(message.includes('gets no more security fixes')).toBe(isOlder(VERSIONS.openbao, '2.7.0'));
   await space().kubectl('label', 'namespace', space().name, 'openbao.org/profile=Hardened');
   const refusal = `the namespace ${space().name} is labelled openbao.org/profile=Hardened: set spec.profile`;
   // The API server hears of labels a moment later.

@@ -16,7 +16,7 @@ import { upgradeRules, upgradeSchema } from './upgrade.ts';
  * Default OpenBao version of new clusters: the newest patch of the newest minor release that has passed all test
  * suites. `make docs` writes it into the chart, where an installation can override it.
  */
-export const DEFAULT_OPENBAO_VERSION = '2.6.6';
+export const DEFAULT_OPENBAO_VERSION = '2.7.4';
 
 const storage = volumeSchema('storage');
 const auditStorage = volumeSchema('auditStorage');

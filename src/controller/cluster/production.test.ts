@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { clusterSpecSchema } from '../../api/cluster/spec.ts';
+import { clusterSpecSchema, DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { productionFinding } from './production.ts';
 
 const healthy = { type: 'BackupHealthy', status: 'True', reason: 'Proven', message: 'k is healthy' } as const;
@@ -62,20 +62,28 @@ test.each([
   ],
 ])('with %j a critical advisory is named with its fix and the field', (fields, advice) => {
   const spec = clusterSpecSchema.parse({ ...whole, ...fields });
-  const problem = 'OpenBao 2.6.2 has the critical advisory GHSA-j6wc-jpvg-xfxq';
+  const problem = 'OpenBao 2.6.2 gets no more security fixes, and has the critical advisory GHSA-j6wc-jpvg-xfxq';
   expect(productionFinding(spec, [healthy], { version: '2.6.2' })).toMatchObject({
     status: 'False',
     reason: 'Incomplete',
-    message: `${advice.replace('%s', problem)} 2.6.3, 2.7.0 or a later patch`,
+    message: `${advice.replace('%s', problem)} ${DEFAULT_OPENBAO_VERSION} or later`,
   });
-  expect(productionFinding(spec, [healthy], { version: '2.6.3' })).toMatchObject({ status: 'True' });
+  expect(productionFinding(spec, [healthy], { version: '2.7.0' })).toMatchObject({ status: 'True' });
+});
+
+test('a minor version without fixes is not ready, even without a known advisory', () => {
+  expect(productionFinding(clusterSpecSchema.parse(whole), [healthy], { version: '2.6.6' })).toMatchObject({
+    status: 'False',
+    message: `spec.version: OpenBao 2.6.6 gets no more security fixes. Upgrade to ${DEFAULT_OPENBAO_VERSION} or later`,
+  });
 });
 
 test('several advisories come before all else, with the versions that fix them all', () => {
   const { message } = productionFinding(clusterSpecSchema.parse({}), [], { version: '2.6.1' });
   expect(message.split('; ')[0]).toBe(
-    'spec.version: OpenBao 2.6.1 has the critical advisories GHSA-j6wc-jpvg-xfxq, GHSA-rh46-vc3j-w2w3. ' +
-      'Upgrade to 2.6.3, 2.7.0 or a later patch',
+    'spec.version: OpenBao 2.6.1 gets no more security fixes, and has the critical advisories ' +
+      'GHSA-j6wc-jpvg-xfxq, GHSA-rh46-vc3j-w2w3. ' +
+      `Upgrade to ${DEFAULT_OPENBAO_VERSION} or later`,
   );
 });
 

@@ -1,7 +1,7 @@
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
-import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import { type ClusterSpec, DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../api/condition.ts';
-import { criticalAdvisoriesOf } from '../../model/advisories.ts';
+import { criticalAdvisoriesOf, isUnmaintained } from '../../model/advisories.ts';
 import { ACCEPT_ZONE, type Majority } from './majority.ts';
 
 /** A recommendation for production, with what to do about it. */
@@ -110,12 +110,14 @@ function optionalAdvice({ upgrade, backup, unseal, external }: ClusterSpec): str
 }
 
 function adviceOnVersion({ external, image }: ClusterSpec, version: string | undefined): string[] {
-  const advisories = criticalAdvisoriesOf(version);
-  const [newest] = advisories;
-  if (newest === undefined) return [];
-  const ids = advisories.map(({ id }) => id).join(', ');
-  const problem = `OpenBao ${version} has the critical ${advisories.length === 1 ? 'advisory' : 'advisories'} ${ids}`;
-  const fixed = `${newest.fixedIn.join(', ')} or a later patch`;
+  const ids = criticalAdvisoriesOf(version).map(({ id }) => id);
+  const problems = [
+    ...(isUnmaintained(version) ? ['gets no more security fixes'] : []),
+    ...(ids.length > 0 ? [`has the critical ${ids.length === 1 ? 'advisory' : 'advisories'} ${ids.join(', ')}`] : []),
+  ];
+  if (problems.length === 0) return [];
+  const problem = `OpenBao ${version} ${problems.join(', and ')}`;
+  const fixed = `${DEFAULT_OPENBAO_VERSION} or later`;
   if (external !== undefined) return [`spec.external: ${problem}. Upgrade the servers to ${fixed}`];
   const fields = image === undefined ? 'spec.version' : 'spec.version and spec.image';
   return [`${fields}: ${problem}. Upgrade to ${fixed}`];

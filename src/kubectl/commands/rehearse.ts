@@ -35,7 +35,7 @@ const HELP: HelpText = {
     },
     {
       comment: 'What would an upgrade of the cluster bao change?',
-      command: 'kubectl openbao rehearse bao --upgrade-to 2.6.6',
+      command: 'kubectl openbao rehearse bao --upgrade-to 2.7.4',
     },
   ],
 };
@@ -125,6 +125,6 @@ function imageChoice(given: string): (image: string) => string {
   if (minorOf(given) !== undefined) return (image) => withImageVersion(image, given.replace(/^v/, ''));
   if (/^[^\s]+[:@][\w.:-]+$/.test(given)) return () => given;
   throw new Failure('config', `--upgrade-to: ${given} is neither a version nor an image with a tag`, {
-    hint: 'Write it like 2.6.6 or openbao/openbao:2.6.6.',
+    hint: 'Write it like 2.7.4 or openbao/openbao:2.7.4.',
   });
 }
