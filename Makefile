@@ -2,7 +2,7 @@
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # With the default shell, the make of macOS starts simple commands itself, and looks for them on the old PATH.
 SHELL := bash
-# Node with the chart's default OpenBao where a registry responds, unless OPENBAO_IMAGE names another.
+# Node with the newest real OpenBao that the engine has or can pull, unless OPENBAO_IMAGE names another.
 WITH_OPENBAO := node --import ./scripts/default-openbao.ts
 # What `make e2e` runs.
 TIERS := e2e disruption

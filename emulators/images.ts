@@ -15,6 +15,11 @@ export const IMAGES = {
   // The base of stand-ins for images that are published on Alpine.
   busybox: 'localhost/openbao-operator/busybox:test',
   openbao: process.env[OPENBAO_VARIABLES.openbao] || BUILDABLE_OPENBAO.openbao,
+  // With only the image that upgrades lead to, they begin with the one that all tests run.
+  previousOpenbao:
+    process.env[OPENBAO_VARIABLES.previousOpenbao] ||
+    (process.env[OPENBAO_VARIABLES.nextOpenbao] && process.env[OPENBAO_VARIABLES.openbao]) ||
+    BUILDABLE_OPENBAO.previousOpenbao,
   nextOpenbao: process.env[OPENBAO_VARIABLES.nextOpenbao] || BUILDABLE_OPENBAO.nextOpenbao,
   vault: 'hashicorp/vault:2.0.1',
   ...FIXED_VERSIONS,

@@ -9,8 +9,8 @@ test('later and earlier versions are derived from one', () => {
 });
 
 test('two versions between which there is no upgrade are refused, with the variables that name them', () => {
-  expect(() => requireNewerVersion({ openbao: '2.6.2', nextOpenbao: '2.7.0' })).not.toThrow();
-  expect(() => requireNewerVersion({ openbao: '2.6.2', nextOpenbao: '2.4.1' })).toThrow(
-    /2\.6\.2 \(OPENBAO_IMAGE\) and cannot be upgraded to 2\.4\.1 \(OPENBAO_NEXT_IMAGE\)/,
+  expect(() => requireNewerVersion({ previousOpenbao: '2.6.2', nextOpenbao: '2.7.0' })).not.toThrow();
+  expect(() => requireNewerVersion({ previousOpenbao: '2.6.2', nextOpenbao: '2.4.1' })).toThrow(
+    /2\.6\.2 \(OPENBAO_PREVIOUS_IMAGE\) cannot be upgraded to 2\.4\.1 \(OPENBAO_NEXT_IMAGE\)/,
   );
 });

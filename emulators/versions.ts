@@ -4,8 +4,12 @@ import { versionOf } from '../src/model/image-version.ts';
 import { IMAGES } from './images.ts';
 import { OPENBAO_VARIABLES } from './openbao.ts';
 
-/** The OpenBao version that clusters run, and the one they are upgraded to, from the image tags. */
-export const VERSIONS = { openbao: versionIn('openbao'), nextOpenbao: versionIn('nextOpenbao') } as const;
+/** The OpenBao version that clusters run, and those that upgrades begin and end with, from the image tags. */
+export const VERSIONS = {
+  openbao: versionIn('openbao'),
+  previousOpenbao: versionIn('previousOpenbao'),
+  nextOpenbao: versionIn('nextOpenbao'),
+} as const;
 
 function versionIn(key: keyof typeof OPENBAO_VARIABLES): string {
   const version = versionOf(IMAGES[key]);
@@ -17,11 +21,14 @@ function versionIn(key: keyof typeof OPENBAO_VARIABLES): string {
 }
 
 /** @throws where clusters cannot be upgraded from the one version to the other */
-export function requireNewerVersion({ openbao, nextOpenbao }: typeof VERSIONS = VERSIONS): void {
-  if (isOlder(openbao, nextOpenbao)) return;
-  const { openbao: from, nextOpenbao: to } = OPENBAO_VARIABLES;
+export function requireNewerVersion({
+  previousOpenbao,
+  nextOpenbao,
+}: Omit<typeof VERSIONS, 'openbao'> = VERSIONS): void {
+  if (isOlder(previousOpenbao, nextOpenbao)) return;
+  const { previousOpenbao: from, nextOpenbao: to } = OPENBAO_VARIABLES;
   throw new Error(
-    `Clusters run OpenBao ${openbao} (${from}) and cannot be upgraded to ${nextOpenbao} (${to}). ` +
+    `OpenBao ${previousOpenbao} (${from}) cannot be upgraded to ${nextOpenbao} (${to}). ` +
       `Let ${to} name the image of a newer version.`,
   );
 }

@@ -1,24 +1,32 @@
 /**
- * Selects the chart's default OpenBao if it is available: `node --import ./scripts/default-openbao.ts SCRIPT`. It sets
+ * Selects the newest real OpenBao that is available: `node --import ./scripts/default-openbao.ts SCRIPT`. It sets
  * variables that `emulators/images.ts` reads on load, so it must not import that module.
  */
-import { CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../emulators/openbao.ts';
+import { BUILDABLE_OPENBAO, chooseOpenBao, CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../emulators/openbao.ts';
 import { findEngine } from './engine.ts';
 import { registryOf } from './images/plan.ts';
 import { isReachable } from './images/registry.ts';
-import { succeeds } from './run.ts';
+import { run } from './run.ts';
 
-const { openbao, nextOpenbao } = CURRENT_OPENBAO;
-
-async function isAvailable(): Promise<boolean> {
-  // In GitHub Actions, a registry that fails once must fail the job, and not select an older version.
-  if (process.env.GITHUB_ACTIONS === 'true') return true;
-  const isLoaded = (await findEngine()) !== undefined && (await succeeds('docker', 'image', 'inspect', openbao));
-  return isLoaded || isReachable(registryOf(openbao));
+/** The images of OpenBao on the engine, without those of the fallback: its 2.4.1 is no real one. */
+async function onEngine(): Promise<string[]> {
+  if ((await findEngine()) === undefined) return [];
+  const names = await run('docker', ['images', '--format={{.Repository}}:{{.Tag}}', 'openbao/openbao']);
+  const built: string[] = Object.values(BUILDABLE_OPENBAO);
+  return names.split('\n').filter((image) => !built.includes(image));
 }
 
-const chosen = process.env[OPENBAO_VARIABLES.openbao];
-if (chosen ? chosen === openbao : await isAvailable()) {
-  process.env[OPENBAO_VARIABLES.openbao] = openbao;
-  process.env[OPENBAO_VARIABLES.nextOpenbao] ||= nextOpenbao;
+async function available(): Promise<string[]> {
+  const present = await onEngine();
+  const current = Object.values(CURRENT_OPENBAO);
+  if (current.every((image) => present.includes(image))) return present;
+  // In GitHub Actions, a registry that fails once must fail the job, and not select an older version.
+  const canPull = process.env.GITHUB_ACTIONS === 'true' || (await isReachable(registryOf(CURRENT_OPENBAO.openbao)));
+  return canPull ? [...present, ...current] : present;
+}
+
+if (!process.env[OPENBAO_VARIABLES.nextOpenbao]) {
+  const chosen = chooseOpenBao(await available(), process.env[OPENBAO_VARIABLES.openbao] || undefined);
+  for (const [key, image] of Object.entries(chosen))
+    process.env[OPENBAO_VARIABLES[key as keyof typeof chosen]] ||= image;
 }

@@ -20,7 +20,11 @@ export default async function setup(): Promise<void> {
   process.env.PATH = `${dirname(cluster.kubectl)}:${process.env.PATH ?? ''}`;
   await buildAppImages();
   await cluster.loadOpenBao('openbao');
+  await cluster.loadOpenBao('previousOpenbao');
   await cluster.loadOpenBao('nextOpenbao');
+  process.stderr.write(
+    `Clusters run ${IMAGES.openbao}. Upgrades: ${IMAGES.previousOpenbao} to ${IMAGES.nextOpenbao}\n`,
+  );
   const { minio, seaweedfs, fakeGcsServer, azurite } = IMAGES;
   await cluster.loadImage(minio, seaweedfs, fakeGcsServer, azurite, ...Object.values(APP_IMAGES));
   await startStores();

@@ -54,6 +54,6 @@ test("openbao has the layout of the chart's default, unless it is the published 
   }).toEqual({
     found: [isCurrent ? '/usr/bin/bao' : '/bin/bao', '100', '1000'],
     user: isCurrent ? 'openbao' : '',
-    volumes: isBuiltHere || isOlder(VERSIONS.openbao, '2.7.0') ? ['/openbao/file', '/openbao/logs'] : [],
+    volumes: !isBuiltHere && isOlder(VERSIONS.openbao, '2.7.0') ? ['/openbao/file', '/openbao/logs'] : [],
   });
 });

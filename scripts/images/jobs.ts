@@ -24,7 +24,7 @@ export const JOBS = {
     tools: ['cosign', 'crane', 'helm'],
   },
   e2e: {
-    images: ['debian', 'kindNode', NATIVE_BASE, 'openbao', 'nextOpenbao', ...STORES],
+    images: ['debian', 'kindNode', NATIVE_BASE, 'openbao', 'previousOpenbao', 'nextOpenbao', ...STORES],
     tools: CLUSTER_TOOLS,
   },
 } as const satisfies Record<string, Job>;

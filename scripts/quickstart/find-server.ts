@@ -29,7 +29,7 @@ interface Source {
 
 /** A server that runs in the workspace. */
 export interface FoundServer extends Omit<Source, 'provide'> {
-  /** Such as `OpenBao v2.6.6`. */
+  /** Such as `OpenBao v2.7.4`. */
   readonly version: string;
 }
 

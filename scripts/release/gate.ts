@@ -141,7 +141,7 @@ export function registryProblem(standIns: readonly StandIn[], registry: string, 
   if (standIns.length === 0 || isLocalRegistry(registry)) return undefined;
   return (
     `the verdict is good for a registry on localhost only: the tests ran ${describeStandIns(standIns)}. ` +
-    `Pull the published images, unset OPENBAO_IMAGE and OPENBAO_NEXT_IMAGE, and run \`${command}\`.`
+    `Pull the published images, unset the variables OPENBAO_*IMAGE, and run \`${command}\`.`
   );
 }
 

@@ -12,7 +12,7 @@ export const standInSchema = z.object({ ran: z.string(), wanted: z.string() });
 /** One of {@link standInSchema}. */
 export type StandIn = Readonly<z.output<typeof standInSchema>>;
 
-/** The OpenBao that clusters run in tests, and the one that they are upgraded to. */
+/** The OpenBao that clusters run in tests, and those that upgrades begin and end with. */
 export interface TestedOpenBao {
   /** Reads the IDs that their images have now. */
   readonly readIds: () => Promise<Readonly<Record<string, string>>>;
@@ -21,17 +21,18 @@ export interface TestedOpenBao {
 
 /** Looks at the images of OpenBao. Missing ones are pulled or built. */
 export async function readTestedOpenBao(): Promise<TestedOpenBao> {
-  const keys = ['openbao', 'nextOpenbao'] as const;
+  const keys = ['openbao', 'previousOpenbao', 'nextOpenbao'] as const;
   await ensureImages(keys);
   const standIns: StandIn[] = [];
   for (const key of keys) {
     const ran = IMAGES[key];
     const wanted = CURRENT_OPENBAO[key];
+    if (standIns.some((known) => known.ran === ran && known.wanted === wanted)) continue;
     if (ran !== wanted || !(await isPublished(ran))) standIns.push({ ran, wanted });
   }
   return {
     standIns,
-    readIds: () => readImageIds({ openbao: IMAGES.openbao, nextOpenbao: IMAGES.nextOpenbao }),
+    readIds: () => readImageIds(Object.fromEntries(keys.map((key) => [key, IMAGES[key]]))),
   };
 }
 

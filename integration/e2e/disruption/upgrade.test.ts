@@ -15,7 +15,7 @@ const store = shared(() => StoreInCluster.open('s3'));
 const bao = shared(async () => {
   return ManagedCluster.start(space(), 'bao', {
     replicas: 3,
-    image: IMAGES.openbao,
+    image: IMAGES.previousOpenbao,
     backup: await store().backupFrom(space()),
     upgrade: { preUpgradeSnapshot: true },
   });

@@ -47,7 +47,7 @@ async function chooseGreenDisk(scene: string, started: number): Promise<void> {
 }
 
 test('INIT-11: with only the green disk freed, the first printed command keeps the last write', async () => {
-  await bao.manifest({ version: VERSIONS.openbao });
+  await bao.manifest({ version: VERSIONS.previousOpenbao });
   await bao.apply();
   await bao.asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=backed-up');
   expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());

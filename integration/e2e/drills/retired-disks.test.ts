@@ -31,7 +31,7 @@ async function expectGreenDisk(scene: string, started: number): Promise<void> {
 }
 
 test('INIT-9, INIT-12: a backup follows a blue/green upgrade, and the kept disk of bao-green-0 starts with the write after it', async () => {
-  await bao.manifest({ version: VERSIONS.openbao });
+  await bao.manifest({ version: VERSIONS.previousOpenbao });
   await bao.apply();
   expect(
     await bao.asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=before-upgrade'),

@@ -12,7 +12,7 @@ import { shortcutsFor } from '../kubectl/action-cases.ts';
 import { setReclaimPolicy } from './disks.ts';
 
 const TIMEOUT_MS = 900_000;
-const { openbao: OLD, nextOpenbao: NEW } = VERSIONS;
+const { previousOpenbao: OLD, nextOpenbao: NEW } = VERSIONS;
 
 const space = shared(() => TestNamespace.create('drill-roll-back'));
 const s3 = shared(() => StoreInCluster.open('s3'));

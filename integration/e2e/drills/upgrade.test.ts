@@ -18,7 +18,7 @@ import { setReclaimPolicy } from './disks.ts';
 import { CONFIRMATIONS } from './drill.ts';
 
 const TIMEOUT_MS = 600_000;
-const { openbao: OLD, nextOpenbao: NEW } = VERSIONS;
+const { previousOpenbao: OLD, nextOpenbao: NEW } = VERSIONS;
 
 const examples = examplesFor(import.meta.filename);
 const space = shared(() => TestNamespace.create('drill-upgrade'));

@@ -42,7 +42,7 @@ export class SlowBackups implements AsyncDisposable {
   }
 
   /** Resolves when the cluster is ready; {@link fill} is still to come. */
-  static async of(space: NamespaceAccess, name: string, replicas: 1 | 3): Promise<SlowBackups> {
+  static async of(space: NamespaceAccess, name: string, replicas: 1 | 3, version?: string): Promise<SlowBackups> {
     const store = await StoreInCluster.open('s3');
     const bucket = await store.newBucket();
     await space.apply(store.secret('s3'));
@@ -56,7 +56,7 @@ export class SlowBackups implements AsyncDisposable {
       // The CPU limit slows down hashing.
       resources: { limits: { cpu: '200m', memory: '384Mi' } },
     } as SpecInput['backup'];
-    const cluster = await ManagedCluster.start(space, name, { replicas, backup });
+    const cluster = await ManagedCluster.start(space, name, { replicas, backup, ...(version && { version }) });
     // The first member starts once more when it has been set up.
     await untilCondition(space, name, { type: 'Reconciling', status: 'False' });
     return new SlowBackups(cluster, space, { store, bucket });

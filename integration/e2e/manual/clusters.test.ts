@@ -74,7 +74,13 @@ test(
     const backup = { target, schedule: '0 3 * * *' };
     // An election on a busy node would fail the command that is typed at that moment.
     const raft = { performanceMultiplier: 5 };
-    await applyCluster(space(), 'bao', { backup, raft, auditStorage: { size: '1Gi' }, ...AUDIT });
+    await applyCluster(space(), 'bao', {
+      version: VERSIONS.previousOpenbao,
+      backup,
+      raft,
+      auditStorage: { size: '1Gi' },
+      ...AUDIT,
+    });
     await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
     await untilSettled();
     await type(CLUSTERS, 'Check a cluster');

@@ -9,7 +9,7 @@ import { ManagedCluster, type SpecPatch, untilCondition } from '../harness/manag
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
-const { openbao: before, nextOpenbao: after } = VERSIONS;
+const { previousOpenbao: before, nextOpenbao: after } = VERSIONS;
 const bao = ['bao-0', 'bao-1', 'bao-2'];
 const green = ['bao-green-0', 'bao-green-1', 'bao-green-2'];
 const waiting = [...bao, ...green.map((id) => `${id} without a vote`)];

@@ -35,7 +35,7 @@ test('COPY-4: a second store that is down stops neither a backup nor an upgrade,
   const { target } = await s3().backupFrom(space());
   await s3().cutOff(target.bucket);
   const backup = { ...first, copies: [{ name: 'offsite', target }] };
-  const spec = { image: IMAGES.openbao, backup, upgrade: { preUpgradeSnapshot: true } } as SpecInput;
+  const spec = { image: IMAGES.previousOpenbao, backup, upgrade: { preUpgradeSnapshot: true } } as SpecInput;
   await using bao = await ManagedCluster.start(space(), 'bao', spec);
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
   await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'while-down');

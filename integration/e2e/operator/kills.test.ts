@@ -45,7 +45,7 @@ describe('while a backup is uploaded', () => {
 });
 
 describe('while a leader sends its snapshot', () => {
-  const backups = shared(() => SlowBackups.of(space(), 'three', 3));
+  const backups = shared(() => SlowBackups.of(space(), 'three', 3, VERSIONS.previousOpenbao));
   beforeAll(() => backups().fill());
 
   test('its pod is deleted: clients wait for seconds only, and the next run succeeds', async () => {

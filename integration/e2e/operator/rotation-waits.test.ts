@@ -19,7 +19,7 @@ const s3 = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.open(space().name));
 const bao = shared(async () => {
   const backup = await s3().backupFrom(space());
-  return ManagedCluster.start(space(), 'bao', { replicas: 3, image: IMAGES.openbao, backup });
+  return ManagedCluster.start(space(), 'bao', { replicas: 3, image: IMAGES.previousOpenbao, backup });
 });
 
 const members = () =>

@@ -16,7 +16,7 @@ import { ManagedCluster, type SpecInput, untilCondition } from '../harness/manag
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
-const { openbao: before, nextOpenbao: after } = VERSIONS;
+const { previousOpenbao: before, nextOpenbao: after } = VERSIONS;
 
 const space = shared(() => TestNamespace.create('upgrade'));
 const store = shared(() => StoreInCluster.open('s3'));

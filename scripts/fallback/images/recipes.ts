@@ -90,6 +90,7 @@ export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
   debianArm64: { folder: 'debian', debian: { release: 'trixie', architecture: 'arm64', packages: ['libatomic1'] } },
   busybox: { folder: 'busybox', bases: ['debian'] },
   openbao: openbao('openbao'),
+  previousOpenbao: openbao('previousOpenbao'),
   // The same source, since the Go proxy has no later one: only the last step of the build is done again.
   nextOpenbao: openbao('nextOpenbao'),
   vault: VAULT_FROM_CONDA,

@@ -1,4 +1,4 @@
-# Program, user, folders and volumes are where the published image of the chart's default has them, whatever the version.
+# Program, user and folders are where the published image of the chart's default has them, whatever the version.
 FROM localhost/openbao-operator/busybox:test
 COPY bao /usr/bin/
 RUN echo openbao:x:100:1000::/home/openbao:/sbin/nologin >>/etc/passwd \
@@ -6,6 +6,5 @@ RUN echo openbao:x:100:1000::/home/openbao:/sbin/nologin >>/etc/passwd \
  && mkdir -p /home/openbao /openbao/config /openbao/file /openbao/logs \
  && chown -R openbao:openbao /home/openbao /openbao \
  && ln -s /usr/bin/bao /usr/bin/vault
-VOLUME /openbao/logs /openbao/file
 EXPOSE 8200
 USER openbao
