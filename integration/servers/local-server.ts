@@ -6,7 +6,8 @@ import { authority } from '../../src/base/testing/certificates.ts';
 
 /** How a {@link LocalServer} is reached. */
 export interface LocalServerOptions {
-  readonly tls?: boolean;
+  /** Whether it speaks TLS, or the options with which it does. */
+  readonly tls?: boolean | https.ServerOptions;
   readonly host?: string;
   readonly names?: readonly string[];
 }
@@ -31,7 +32,10 @@ export class LocalServer implements AsyncDisposable {
     { tls = false, host = '127.0.0.1', names = [] }: LocalServerOptions = {},
   ): Promise<LocalServer> {
     const server = tls
-      ? https.createServer(await (await authority()).issue(host, 'localhost', ...names), listener)
+      ? https.createServer(
+          { ...(await (await authority()).issue(host, 'localhost', ...names)), ...(tls !== true && tls) },
+          listener,
+        )
       : http.createServer(listener);
     // Tests send slowly on purpose.
     server.requestTimeout = 0;

@@ -1,4 +1,5 @@
 import { IMAGE_FIELDS } from '../api/cluster/pinned-images.ts';
+import { DEVICE_SEAL } from '../api/cluster/rehearsal.ts';
 import type { UnusableSecret } from '../api/cluster/status.ts';
 import type { Condition } from '../api/condition.ts';
 import type { ConditionType, Reason } from '../api/reasons.ts';
@@ -65,6 +66,12 @@ const replaceOldVolumes: Fix = (subject) => {
 const unpinExecutor: Fix = ({ names: { cluster }, spec }) =>
   spec.backup?.executorImage === undefined ? [] : unpin(cluster, IMAGE_FIELDS.executor);
 
+/** A rehearsal needs backups, and a seal that its pod can use. */
+const rehearseUpgrade: Fix = (subject) =>
+  subject.spec.backup === undefined || subject.spec.unseal.type === DEVICE_SEAL
+    ? describe(subject)
+    : action('patchSpec', { cluster: subject.names.cluster, spec: { upgrade: { rehearse: true } } });
+
 const replaceOutsiders: Fix = ({ status }) => action('replaceVolumes', { pods: status.outsiders ?? [] });
 
 /** What to do, in this order, by the reason of a condition. */
@@ -82,6 +89,7 @@ const FIXES: Fixes<ConditionType> = {
   NoService: [repairService],
   HandOverFailed: [showStandbyLogs, edit],
   NotRehearsed: [({ names }) => action('describe', { kind: 'job', name: names.upgradeRehearsal }), edit],
+  MountsNotChecked: [rehearseUpgrade],
   NetworkClosed: [edit],
   SecretNotUsable: [fixSecrets],
   AudienceMismatch: [

@@ -233,7 +233,7 @@ export const CLUSTER_CONDITIONS = {
         '[move them to plugins](../run/upgrades.md#ldap-kerberos-and-radius). Also sets `Stalled`.',
       MountsNotChecked:
         'The operator cannot tell whether the new version includes the types of all mounts: ' +
-        '[check them yourself](../run/upgrades.md#ldap-kerberos-and-radius). ' +
+        '[rehearse the upgrade, or check them yourself](../run/upgrades.md#ldap-kerberos-and-radius). ' +
         'Also sets `Stalled` if it lacks the right to read them.',
       BlueGreenImpossible:
         'Blue/green cannot upgrade to [this version](../run/upgrades.md#bluegreen). Also sets `Stalled`.',

@@ -48,7 +48,7 @@ const PROBLEMS: Record<string, NetworkProblem> = {
     retryable: true,
   },
   CERT_HAS_EXPIRED: { description: 'its certificate has expired', retryable: false },
-  EPROTO: {
+  ERR_SSL_WRONG_VERSION_NUMBER: {
     retryable: false,
     description: 'the server does not speak TLS',
     hint: 'Check whether the address should begin with http:// instead of https://.',
@@ -64,11 +64,18 @@ const UNKNOWN_AUTHORITY = new Set([
   'CERT_SIGNATURE_FAILURE',
 ]);
 
+/** The code of one error. While Node writes, it reports all that OpenSSL refuses as EPROTO, with the reason as text. */
+export function errorCodeOf({ code, message }: NodeJS.ErrnoException): string | undefined {
+  if (code !== 'EPROTO') return code;
+  const [, reason = 'protocol error'] = /:SSL routines:[^:]*:([^:]+):/.exec(message) ?? [];
+  return `ERR_SSL_${reason.toUpperCase().replaceAll(' ', '_')}`;
+}
+
 /** The first error code found in an error, its causes and its parts. */
 function codeOf(error: unknown): string | undefined {
   // Not `instanceof`: where code runs in a context of its own, as in tests, Node's errors are of another class.
   if (!Error.isError(error)) return undefined;
-  const { code } = error as NodeJS.ErrnoException;
+  const code: unknown = errorCodeOf(error);
   if (typeof code === 'string' && (code in PROBLEMS || isAboutTrust(code) || code.startsWith('ERR_SSL_'))) return code;
   return codeOf((error as Partial<AggregateError>).errors?.[0] ?? error.cause);
 }
@@ -110,12 +117,15 @@ function hostIn(error: unknown): string | undefined {
   return hostIn((error as Partial<AggregateError>).errors?.[0] ?? error.cause);
 }
 
+/** The key exchanges to offer: OpenSSL's, and the other post-quantum ones that a listener of OpenBao may demand. */
+export const KEY_EXCHANGES = { ecdhCurve: 'DEFAULT:SecP256r1MLKEM768:SecP384r1MLKEM1024:MLKEM1024' } as const;
+
 /**
  * A TLS context that trusts these certificates (PEM) in addition to the CAs of the process. An intermediate CA is
  * enough without its root, as for curl.
  */
 export function trustAlso(certificates: readonly string[], options?: tls.SecureContextOptions): tls.SecureContext {
-  const trust = tls.createSecureContext({ ...options, allowPartialTrustChain: true });
+  const trust = tls.createSecureContext({ ...options, ...KEY_EXCHANGES, allowPartialTrustChain: true });
   // The option `ca` replaces the public CAs, and passing them too would parse them all again: 22 ms instead of 1.
   for (const pem of certificates) (trust.context as { addCACert(pem: string): void }).addCACert(pem);
   return trust;

@@ -20,15 +20,16 @@ export interface RawResponse {
 export interface JsonCall extends Pick<Call, 'method' | 'path' | 'query'> {
   readonly token?: string | undefined;
   readonly body?: unknown;
-  readonly headers?: Call['headers'];
+  /** Asks the server to wrap its response for that long. */
+  readonly wrapSeconds?: number;
 }
 
 type Send = (call: JsonCall) => Promise<RawResponse>;
 
 const FIRST_PAUSE_MS = 50;
 const LAST_PAUSE_MS = 3_200;
-/** How long the leader keeps a response that nobody fetches. */
-const WRAP_TTL = '60s';
+/** How long the leader keeps a response that nobody fetches. It is odd, so that it differs from a control group's. */
+const WRAP_SECONDS = 61;
 /** A server reports its own state. A standby fails to wrap what it knows of a token, and forwards an unknown token. */
 const NEVER_WRAPPED = [STATE_PATH, /(?:^|\/)auth\/token\/lookup-self$/];
 
@@ -46,7 +47,7 @@ const withDataSchema = z.object({ data: z.object({}) });
  */
 export async function sendToLeader(server: string, send: Send, call: JsonCall): Promise<RawResponse> {
   if (NEVER_WRAPPED.some((paths) => paths.test(call.path))) return send(call);
-  const response = await send({ ...call, headers: { 'x-vault-wrap-ttl': WRAP_TTL } });
+  const response = await send({ ...call, wrapSeconds: WRAP_SECONDS });
   const json = parseJson(response.body);
   const wrapping = wrappedSchema.safeParse(json).data?.wrap_info;
   if (wrapping !== undefined) return fetchWrapped(server, send, call, wrapping);

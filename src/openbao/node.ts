@@ -8,7 +8,7 @@ import type { Words } from '../base/words.ts';
 import { type Call, Connection, responseTo } from './connection.ts';
 import { type JsonCall, type RawResponse, sendToLeader } from './forwarded.ts';
 import { withinQuota } from './rate-limit.ts';
-import { awaitsApproval, isNotFound, notOpenBao, refused, ServerFailure, STATE_PATH } from './refusal.ts';
+import { isNotFound, notOpenBao, refused, requireNoApproval, ServerFailure, STATE_PATH } from './refusal.ts';
 import { type ClientOptions, type Route, routeTo } from './route.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
@@ -166,6 +166,8 @@ const HEALTH_QUERY = {
   removedcode: '200',
 };
 
+const hasData = (json: unknown): boolean => isRecord(json) && isRecord(json['data']);
+
 /** One server of OpenBao. */
 export class OpenBaoNode {
   /** Its URL as it was given, with the IP address where the name stands for several servers. */
@@ -278,17 +280,23 @@ export class OpenBaoNode {
     return this.#parse(method, path, response, reading);
   }
 
-  #sendJson({ token, body, ...call }: JsonCall, signal: AbortSignal, limit?: number): Promise<RawResponse> {
+  async #sendJson(
+    { token, body, wrapSeconds, ...call }: JsonCall,
+    signal: AbortSignal,
+    limit?: number,
+  ): Promise<RawResponse> {
     const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const headers: OutgoingHttpHeaders = {
-      ...call.headers,
+      ...(wrapSeconds && { 'x-vault-wrap-ttl': `${wrapSeconds}s` }),
       ...(token && { 'x-vault-token': token }),
       ...(content && {
         'content-type': call.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
         'content-length': content.length,
       }),
     };
-    return withinQuota(() => this.send({ ...call, headers, signal }, content, limit), signal);
+    const response = await withinQuota(() => this.send({ ...call, headers, signal }, content, limit), signal);
+    requireNoApproval({ server: this.address, ...call, ...response }, wrapSeconds);
+    return response;
   }
 
   #parse(method: string, path: string, response: RawResponse, options: RequestOptions): unknown {
@@ -297,14 +305,8 @@ export class OpenBaoNode {
     if (isNotFound({ method, ...response })) return readNotFound ? parse(response.body) : undefined;
     if (response.status >= 300) throw refused({ server: this.address, method, path, ...response });
     if (response.body === '' && !needsData) return undefined;
-    return this.#requireCarriedOut(method, path, parse(response.body), needsData);
-  }
-
-  /** @param json the body of a successful response */
-  #requireCarriedOut(method: string, path: string, json: unknown, needsData = false): unknown {
-    const { data, wrap_info: wrapping } = isRecord(json) ? json : {};
-    if (isRecord(wrapping)) throw awaitsApproval(this.address, `${method} ${path}`, wrapping['accessor']);
-    if (json === undefined || (needsData && !isRecord(data))) throw notOpenBao(this.address, path);
+    const json = parse(response.body);
+    if (needsData ? !hasData(json) : json === undefined) throw notOpenBao(this.address, path);
     return json;
   }
 

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { Failure, type FailureCode, type FailureDetails } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { flag, joinWords, type Words, words } from '../base/words.ts';
@@ -154,14 +155,28 @@ export function notOpenBao(server: string, path: string): Failure {
   return new ServerFailure('server-failed', server, problem, { hint: CHECK_ADDRESS });
 }
 
+/** The `reason` of a request that a control group holds back. Repeating it only asks for one more approval. */
+export const AWAITS_APPROVAL = 'awaits-approval';
+
+const wrappingSchema = z.object({ wrap_info: z.object({ accessor: z.string(), ttl: z.number().optional() }) });
+
 /**
- * The failure for a response with `wrap_info`. We have not asked for one, so a control group has held the request back.
- * @param request its method and path
+ * Refuses a response by which a control group holds a request back. It is wrapped although no wrapping was asked for,
+ * or for another time than that.
+ * @param wrapSeconds the time of the wrapping that the request has asked for
+ * @throws {Failure} `server-failed` with the reason {@link AWAITS_APPROVAL}
  */
-export function awaitsApproval(server: string, request: string, accessor: unknown): Failure {
-  const problem = `${request}: was not carried out, and awaits approval (accessor ${printable(String(accessor))})`;
-  return new ServerFailure('server-failed', server, problem, {
-    reason: 'awaits-approval',
+export function requireNoApproval(
+  { server, method, path, body }: Pick<Refusal, 'server' | 'method' | 'path' | 'body'>,
+  wrapSeconds?: number,
+): void {
+  // Spares large responses a second parsing.
+  if (!/"wrap_info":\s*\{/.test(body)) return;
+  const wrapping = wrappingSchema.safeParse(parseJson(body)).data?.wrap_info;
+  if (wrapping === undefined || (wrapSeconds !== undefined && wrapping.ttl === wrapSeconds)) return;
+  const problem = `was not carried out, and awaits approval (accessor ${printable(wrapping.accessor)})`;
+  throw new ServerFailure('server-failed', server, `${method} ${path}: ${problem}`, {
+    reason: AWAITS_APPROVAL,
     hint: 'Use a token whose policies have no control_group for this path.',
   });
 }

@@ -8,7 +8,7 @@ import { hasCapability } from './capabilities.ts';
 import { responseTo } from './connection.ts';
 import { pinConnection } from './leader.ts';
 import type { OpenBaoNode } from './node.ts';
-import { isForeign, isRefusedFor, type Refusal, refused } from './refusal.ts';
+import { AWAITS_APPROVAL, isForeign, isRefusedFor, type Refusal, refused, requireNoApproval } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 import { shortText } from './short-text.ts';
 
@@ -134,20 +134,13 @@ export async function postUnmarked(
     const response = await upload(connection, { path, token, snapshot, signal });
     const { statusCode: status = 0, headers } = response;
     const body = await shortText(response);
-    if (status >= 300) {
-      const refusal = {
-        server: leader.address,
-        method: 'POST',
-        path,
-        status,
-        location: headers.location,
-        body,
-      };
-      throw restoreRefused(refusal, sealType);
-    }
+    const result = { server: leader.address, method: 'POST', path, status, location: headers.location, body };
+    if (status >= 300) throw restoreRefused(result, sealType);
+    requireNoApproval(result);
   } catch (error) {
     if (signal.aborted) throw asFailure(signal.reason, 'interrupted').with({ cause: signal.reason, ...MAY_BE_APPLIED });
-    if (error instanceof Failure) throw error;
+    if (error instanceof Failure)
+      throw error.reason === AWAITS_APPROVAL ? error.with({ code: 'restore-refused' }) : error;
     throw new Failure(
       'server-failed',
       `${leader.address}: the connection broke while sending the snapshot: ${messageOf(error)}`,

@@ -6,7 +6,7 @@ import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
-import { errorTextOf, refused } from './refusal.ts';
+import { errorTextOf, refused, requireNoApproval } from './refusal.ts';
 import { LEADER, type ServerRole, STANDBY } from './role.ts';
 import { shortText } from './short-text.ts';
 import type { SnapshotConnection, StreamedResponse } from './snapshot-connection.ts';
@@ -111,16 +111,9 @@ async function requireSnapshot({ status, headers, body }: StreamedResponse, serv
   const type = headers['content-type'] ?? '';
   if (status === 200 && !/html|json|text/.test(type)) return;
   const text = await shortText(body);
-  if (status >= 300) {
-    throw refused({
-      server,
-      method: 'GET',
-      path: SNAPSHOT_PATH,
-      status,
-      location: headers.location,
-      body: text,
-    });
-  }
+  const response = { server, method: 'GET', path: SNAPSHOT_PATH, status, location: headers.location, body: text };
+  if (status >= 300) throw refused(response);
+  requireNoApproval(response);
   throw new Failure('server-failed', `${server}: returned ${type} instead of a snapshot: ${errorTextOf(text)}`, {
     hint: 'Check the address: a proxy or another service seems to respond there.',
   });

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import tls from 'node:tls';
 import { messageOf } from '../base/failure.ts';
-import { networkProblem, trustAlso } from '../base/network.ts';
+import { errorCodeOf, KEY_EXCHANGES, networkProblem, trustAlso } from '../base/network.ts';
 import { byPlace, flag, type Words, words } from '../base/words.ts';
 import type { ClientOptions } from './route.ts';
 
@@ -9,6 +9,7 @@ import type { ClientOptions } from './route.ts';
 export function tlsOptionsFor(host: string, options: ClientOptions): tls.ConnectionOptions {
   const { serverName: name = host, skipVerify } = options;
   return {
+    ...KEY_EXCHANGES,
     ...contextOf(options),
     ...(isIP(name) === 0 && { servername: name }),
     ...(skipVerify === true && { rejectUnauthorized: false }),
@@ -80,7 +81,8 @@ const ABOUT_CLIENT: readonly [RegExp, string][] = [
 /** What is wrong, if `error` or one of its causes is such a problem. */
 export function tlsProblemOf(error: unknown): TlsProblem | undefined {
   if (!Error.isError(error)) return undefined;
-  const { code, host, cert } = error as { code?: unknown; host?: string; cert?: tls.PeerCertificate };
+  const code = errorCodeOf(error);
+  const { host, cert } = error as { host?: string; cert?: tls.PeerCertificate };
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return wrongName(host, cert?.subjectaltname);
   const [, description] = ABOUT_CLIENT.find(([pattern]) => pattern.test(String(code))) ?? [];
   if (description === undefined) return tlsProblemOf(error.cause);

@@ -46,7 +46,6 @@ test.each([
   ['9.9.0', 'has version 9.9.0'],
 ])('a pinned executor of version %s is reported until the pin goes, and still runs', async (executorVersion, says) => {
   const kube = await withBackups([], { schedule: '0 3 * * *' });
-  kube.putMember('bao', 'bao-0', { ready: true, active: true });
   await end(kube, 'bao-inventory', LISTED);
   await pin(kube, 'localhost/other');
   await end(kube, 'bao-inventory', { ...LISTED, executorVersion });

@@ -122,6 +122,13 @@ describe('what the operator may not read', () => {
     expect(condition(kube, 'Stalled')?.message).toContain('the namespace team/');
   });
 
+  test.each([200, 500])('is left to the rehearsal, if there is one, after a response with %d', async (status) => {
+    const kube = await withMounts({}, { backup: { target: { bucket: 'backups' } }, upgrade: { rehearse: true } });
+    respond(kube, 'sys/namespaces', status, { data: { keys: ['team/'] } });
+    expect(await upgrade(kube)).toBe(OLD);
+    expect(condition(kube, 'Upgraded')?.reason).toBe('Snapshot');
+  });
+
   test('can be skipped without skipping what it may read', async () => {
     const kube = await withMounts({ 'auth/ldap': 'ldap' }, {}, { released: true });
     for (const value of ['true', 'unreadable']) {

@@ -30,12 +30,16 @@ export async function findMountsObstacle(
   const skipped = ctx.cluster.metadata.annotations?.[SKIP_MOUNT_CHECK];
   const version = versionOf(wantedImage(ctx.spec, ctx.operator.settings));
   if (skipped === 'all' || !lacksMounts(version) || !stillHasMounts(ctx, members)) return undefined;
+  // A rehearsal runs every mount of every namespace, also those that the operator cannot read.
+  const { rehearse } = ctx.spec.upgrade;
   try {
     const mounts = await ctx.openbao.readMounts();
-    return needPlugins(mounts, version) ?? (skipped === 'unreadable' ? undefined : unreadable(mounts, version));
+    return (
+      needPlugins(mounts, version) ?? (rehearse || skipped === 'unreadable' ? undefined : unreadable(mounts, version))
+    );
   } catch (error) {
     ctx.signal.throwIfAborted();
-    return phase('mountsNotRead', version, asFailure(error).message, `${SKIP_MOUNT_CHECK}=all`);
+    return rehearse ? undefined : phase('mountsNotRead', version, asFailure(error).message, `${SKIP_MOUNT_CHECK}=all`);
   }
 }
 

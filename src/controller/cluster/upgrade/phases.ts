@@ -115,7 +115,8 @@ const PHASES = {
     until: 'spec',
     description: (version: string, places: string, annotation: string) =>
       `${mayEndMounts(version)}, and the operator may not read ${places}. ` +
-      'Look for such mounts yourself, then annotate the cluster ' +
+      'Set spec.upgrade.rehearse, so that a rehearsal checks them. ' +
+      'Or look for such mounts yourself, then annotate the cluster ' +
       `with ${annotation}. ${SEE_MOUNTS}`,
   },
   mountsNotRead: {

@@ -12,6 +12,7 @@ import { joinWords, sentences, warning, type Words, words } from '../../../base/
 import { findLeader } from '../../../openbao/leader.ts';
 import { type Credentials, withLogin } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
+import { AWAITS_APPROVAL } from '../../../openbao/refusal.ts';
 import type { SnapshotLimits } from '../../../openbao/snapshot.ts';
 import {
   openSnapshot,
@@ -80,6 +81,9 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([
   'snapshot-unproven',
 ]);
 
+/** The reasons for which such a failure would only repeat. */
+const LASTING: ReadonlySet<string | undefined> = new Set([BAD_CERTIFICATE, AWAITS_APPROVAL]);
+
 /**
  * Makes one backup: takes a snapshot from a standby or from the active server, verifies and stores it, and writes its
  * manifest.
@@ -101,7 +105,7 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
     shouldRetry: (error) => {
       const isUploadLost = error instanceof UploadLost;
       const isTransient =
-        isUploadLost || (error instanceof Failure && TRANSIENT.has(error.code) && error.reason !== BAD_CERTIFICATE);
+        isUploadLost || (error instanceof Failure && TRANSIENT.has(error.code) && !LASTING.has(error.reason));
       if (isTransient) input.log(error.words);
       standbys &&= isUploadLost;
       return isTransient;

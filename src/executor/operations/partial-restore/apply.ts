@@ -5,6 +5,7 @@ import { sleep } from '../../../base/time.ts';
 import { formatBytes } from '../../../base/units.ts';
 import { words } from '../../../base/words.ts';
 import { postGuarded, type ReleasedSnapshot } from '../../../openbao/guarded-restore.ts';
+import { AWAITS_APPROVAL } from '../../../openbao/refusal.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
 import { type Confirmation, confirmPartial } from './confirm.ts';
 import { type FreshSnapshot, takeFresh } from './fresh.ts';
@@ -60,6 +61,7 @@ async function tryRepeatedly(input: PartialInput, prepared: PreparedPartial): Pr
 }
 
 function isTransient(failure: Failure): boolean {
+  if (failure.reason === AWAITS_APPROVAL) return false;
   return failure instanceof RequestsRun ? !failure.isLasting : TRANSIENT.has(failure.code);
 }
 
