@@ -49,3 +49,6 @@ export function earlierVersion(version: string = VERSIONS.openbao): string {
 export function missingImage(version: string): string {
   return `localhost:1/openbao/openbao:${version}`;
 }
+
+/** The storage without snapshots of the OpenBao that tests run. 2.7 has Pebble in place of `file`. */
+export const PLAIN_STORAGE = isOlder(VERSIONS.openbao, '2.7.0') ? 'file' : 'pebbledb';

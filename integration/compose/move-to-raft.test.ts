@@ -1,4 +1,5 @@
 /** Types the step of docs/servers/move-to-raft.md that differs in Docker Compose. */
+import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -7,9 +8,9 @@ import { until } from '../servers/until.ts';
 import { ComposeProject } from './project.ts';
 
 const SCRIPT = 'move-to-raft.sh';
-const FILES = 'storage "file" { path = "/openbao/file" }';
+const FILES = `storage "${PLAIN_STORAGE}" { path = "/openbao/file" }`;
 
-test('MOVE-1: the file storage of a service moves to Raft, and unseals itself there', async () => {
+test('MOVE-1: the storage of a service moves to Raft, and unseals itself there', async () => {
   await using project = await ComposeProject.start({ seal: 'static', storage: FILES });
   await project.bao('write', 'secret/greeting', 'text=before');
   await copyFile(join(import.meta.dirname, '../../docs/servers', SCRIPT), join(project.folder, SCRIPT));

@@ -1,4 +1,5 @@
 /** Types the part of docs/servers/move-to-raft.md for a server with file storage and a Shamir seal. */
+import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { codeBlocksIn, examplesFor, linesNotPrinted } from '../../scripts/docs/examples.ts';
@@ -12,7 +13,7 @@ const PAGE = 'docs/servers/move-to-raft.md';
 const CONFIG = '/etc/openbao/openbao.hcl';
 const DATA = '/opt/openbao/data';
 const MOVE = `sh move-to-raft.sh ${DATA} https://127.0.0.1:8201`;
-const FILE_STORAGE = `storage "file" { path = "${DATA}" }`;
+const FILE_STORAGE = `storage "${PLAIN_STORAGE}" { path = "${DATA}" }`;
 
 /** Starts and stops the server as its package's unit does: under its own user, and until it listens. */
 const SYSTEMCTL = `#!/bin/sh
@@ -70,7 +71,7 @@ beforeAll(async () => {
   ciphertext = await succeed('bao write -field=ciphertext transit/encrypt/orders plaintext=aGVsbG8=');
 });
 
-test('a backup of file storage is refused, with the name of the page', async () => {
+test('a backup of other storage is refused, with the name of the page', async () => {
   expect(await provoke('backup-executor backup --provider=file --bucket=/var/tmp --cluster=bao')).toContain(PAGE);
 });
 
@@ -80,7 +81,7 @@ test('the script refuses a wrong folder, and leaves nothing after a failed migra
   expect(await succeed(`ls /opt/openbao ${DATA} /tmp`)).not.toMatch(/raft|tmp\./);
 });
 
-test('MOVE-1: the page moves file storage to Raft, up to a rehearsal, and all that was there still works', async () => {
+test('MOVE-1: the page moves other storage to Raft, up to a rehearsal, and all that was there still works', async () => {
   await typeNext();
   const before = await hashOfOldData();
   await configure(codeBlocksIn(PAGE, 'hcl')[0] ?? '');

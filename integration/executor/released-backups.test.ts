@@ -166,9 +166,10 @@ describe.each(['store', 'copy'])('the %s of release f4e0ad1, after two restores 
   });
 
   test('retention keeps the restored backup, and the last one with the engine', async () => {
-    const { report } = await runIn(store(), ['prune', '--dry-run', '--max-count=1']);
-    expect(report?.held).toMatchObject({ reason: 'EntriesLost', lastGood: withEngine });
-    expect((report?.keep as { key: string }[]).map(({ key }) => key)).toEqual(
+    const { stdout } = await runIn(store(), ['prune', '--dry-run', '--max-count=1', '--output=json']);
+    const { held, keep } = JSON.parse(stdout) as { held: unknown; keep: { key: string }[] };
+    expect(held).toMatchObject({ reason: 'EntriesLost', lastGood: withEngine });
+    expect(keep.map(({ key }) => key)).toEqual(
       expect.arrayContaining([withEngine, live, discarded]),
     );
   });

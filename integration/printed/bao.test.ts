@@ -1,4 +1,5 @@
 /** The commands of `bao` that we print, on a real server. Where `recover` prints one, a run of it provides it. */
+import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { beforeAll, expect } from '@jest/globals';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { ANY_SECRET, BAO } from '../../src/printed/bao.ts';
@@ -421,7 +422,7 @@ testCommands(runnerOf(BAO, type), {
   },
   async migrateStorage(run) {
     const storage = {
-      file: '"file" { path = "/var/tmp/files" }',
+      file: `"${PLAIN_STORAGE}" { path = "/var/tmp/files" }`,
       raft: '"raft" { path = "/var/tmp/8400", node_id = "one" }',
     };
     const listener = 'listener "tcp" { address = "127.0.0.1:8400", tls_disable = 1 }';

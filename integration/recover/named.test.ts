@@ -63,7 +63,7 @@ test.concurrent.each(PRODUCTS)('NAMED-2: an issuer hands out its manual chain ag
   await using site = await start({ ...own, port: own.port + 10 });
   // The root has no name, so it comes back with its old ID as its name.
   const root = await site.shell(`bao secrets enable pki > /dev/null; cd $(mktemp -d)
-    bao write -field=issuer_id pki/root/generate/internal common_name=root key_type=ec > root
+    bao write -field=issuer_id pki/root/generate/internal common_name=root key_type=ec > root 2>/dev/null
     bao write -field=csr pki/intermediate/generate/internal common_name=inter key_type=ec > csr 2>/dev/null
     bao write -field=certificate pki/root/sign-intermediate csr=@csr ttl=24h > cert 2>/dev/null
     inter=$(bao write -field=imported_issuers pki/issuers/import/cert pem_bundle=@cert 2>/dev/null | tr -d '[]')
@@ -81,7 +81,7 @@ test.concurrent.each(PRODUCTS)('NAMED-2: an issuer hands out its manual chain ag
 
 test.concurrent('NAMED-3: a policy that has expired is not reported as recovered', async () => {
   await using site = await start({ port: 8400, seal: SEAL });
-  await site.shell(`bao write sys/policies/acl/brief ttl=5s policy='path "a" { capabilities = ["read"] }'`);
+  await site.shell(`bao write sys/policies/acl/brief ttl=20s policy='path "a" { capabilities = ["read"] }'`);
   await site.backUp();
   await until('it has expired', () => site.shell('! bao policy read brief'));
   for (const to of ['', '--to=sys/policies/acl/other'])

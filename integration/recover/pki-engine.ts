@@ -72,7 +72,7 @@ const ROLE = {
   postal_code: ['1'],
   generate_lease: true,
   basic_constraints_valid_for_non_ca: true,
-  policy_identifiers: '[{"oid":"1.2.3","cps":"https://example.com/cps","notice":"a, b"}]',
+  policy_identifiers: ['{"oid":"1.2.3","cps":"https://example.com/cps","notice":"a, b"}'],
 };
 
 /** One engine, used with the root token. */

@@ -24,13 +24,21 @@ test.concurrent('ASK-1: a rehearsal names each part that does not answer, and no
     bao write sys/plugins/catalog/secret/mine command=true sha256=$(sha256sum </usr/bin/true | cut -c-64)`);
   await site.backUp();
 
-  const [own, other] = await Promise.all([site.execute('rehearse'), site.execute('rehearse', WITH_BAO)]);
+  const [own, first] = await Promise.all([site.execute('rehearse'), site.execute('rehearse', WITH_BAO)]);
+  // From 2.7 on, the entry of the plugin keeps OpenBao from loading anything.
+  const loadsCatalog = isOlder(VERSIONS.openbao, '2.7.0');
+  if (!loadsCatalog) {
+    expect(first).toMatchObject(ended(44, /until you deregister the plugins mine:/));
+    await site.shell('bao plugin deregister secret mine');
+    await site.backUp();
+  }
+  const other = loadsCatalog ? first : await site.execute('rehearse', WITH_BAO);
 
   expect(own).toMatchObject(ended(0, /level 3 of 4.*not tried: external plugins: mine/s));
   expect(other).toMatchObject(ended(44, /level 2 of 4.*empty mounts [^\n]*: agent-registry\/, nomad\//s));
   expect(other.output.match(/(?<=does not work: )[^:]+/g)).toEqual([
     'auth method auth/github/',
-    'catalog sys/plugins/catalog',
+    ...(loadsCatalog ? ['catalog sys/plugins/catalog'] : []),
     'database connection database/config/mongodb',
     'policy events',
     'secrets engine consul/',

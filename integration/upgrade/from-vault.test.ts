@@ -1,3 +1,5 @@
+import { VERSIONS } from '../../emulators/versions.ts';
+import { isOlder } from '../../src/base/version.ts';
 import { test } from '@jest/globals';
 import { casePlayer, rule, type UpgradeCase, WITH_DUPLICATE } from './case.ts';
 
@@ -30,8 +32,16 @@ const CASES: Record<string, UpgradeCase> = {
     ...TO_OPENBAO,
     config: 'plugin_directory = "/usr/bin"',
     setUp: 'bao write sys/plugins/catalog/secret/mine command=true sha256=$(sha256sum </usr/bin/true | cut -c-64)',
-    printed: /^does not work: catalog sys\/plugins\/catalog/,
-    probe: ['bao read sys/plugins/catalog', 'succeeded', 'failed to decode plugin entry'],
+    ...(isOlder(VERSIONS.openbao, '2.7.0')
+      ? {
+          printed: /^does not work: catalog sys\/plugins\/catalog/,
+          probe: ['bao read sys/plugins/catalog', 'succeeded', 'failed to decode plugin entry'],
+        }
+      : {
+          exitCode: 44,
+          printed: /cannot load the data until you deregister the plugins mine:/,
+          probe: ['bao read sys/plugins/catalog', 'succeeded', 'Code: 5'],
+        }),
   },
   'one of 500 policies has a field that only Vault knows': {
     ...TO_OPENBAO,

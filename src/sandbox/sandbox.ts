@@ -229,6 +229,7 @@ async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: Sa
     keyHint: keyHint(sent.archive),
     rootKeyId: sent.archive.rootKeyId ?? sent.archive.sealKeyId,
     maker: input.maker,
+    plugins: sent.setup.plugins,
   });
   return {
     ...sent,
@@ -271,7 +272,7 @@ async function loadWithShamir(
   const stored = migrated === undefined ? storedRootKeyIn(sent.setup.coreEntries) : undefined;
   if (migrated === undefined) requireKnownSeal(await server.node.health(signal), stored);
   const keys = await unsealWith(server.node, given, { stored, archive: sent.archive }, signal);
-  const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
+  const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker, plugins: sent.setup.plugins });
   return {
     ...sent,
     server,

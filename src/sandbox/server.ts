@@ -1,3 +1,4 @@
+import { firstNames } from '../base/first-names.ts';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
@@ -201,6 +202,8 @@ export interface BackupHints {
   readonly rootKeyId?: string | undefined;
   /** Product and version that made it. */
   readonly maker?: string | undefined;
+  /** Names of its external plugins. */
+  readonly plugins?: readonly string[];
 }
 
 /**
@@ -233,11 +236,16 @@ function requireProgress(server: Server, health: ServerHealth | undefined, hints
   if (health !== undefined && server.log.cannotLoad) throw unloadable(server, health, hints);
 }
 
+/** What OpenBao 2.7 logs about an entry that Vault has written into the plugin catalog. It does not name the entry. */
+const UNREADABLE_PLUGIN = /failed to decode plugin entry/;
+/** The most plugins that a message names. */
+const MAX_PLUGINS = 10;
+
 /** The failure of a server that has unsealed a backup, and does not get through its data. */
 export function unloadable(
   server: Pick<Server, 'errors'>,
   { product, version }: ServerHealth,
-  { maker }: BackupHints,
+  { maker, plugins = [] }: BackupHints,
 ): Failure {
   const program = programName(product, version);
   const warning = 'Servers that still have this data may not start again: keep them running.';
@@ -253,7 +261,9 @@ export function unloadable(
           words`Use ${maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`,
           warning,
         );
-  return serverFailure(server, 'cannot load the data', hint).with({ reason: UNLOADABLE });
+  const isOfCatalog = plugins.length > 0 && UNREADABLE_PLUGIN.test(server.errors());
+  const until = isOfCatalog ? ` until you deregister the plugins ${firstNames(plugins, MAX_PLUGINS)}` : '';
+  return serverFailure(server, `cannot load the data${until}`, hint).with({ reason: UNLOADABLE });
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Types the part of docs/servers/move-to-raft.md for the official chart, on a server as that chart runs it. */
+import { PLAIN_STORAGE } from '../../../emulators/versions.ts';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
@@ -19,7 +20,7 @@ const PAGE = 'docs/servers/move-to-raft.md';
 const SET_UP = 'docs/run/existing-servers.md';
 const TIMEOUT_MS = 900_000;
 const STEP_MS = 240_000;
-const ON_FILES = { storage: 'storage "file" { path = "/openbao/data" }', hasVolume: true };
+const ON_FILES = { storage: `storage "${PLAIN_STORAGE}" { path = "/openbao/data" }`, hasVolume: true };
 
 const examples = examplesFor(import.meta.filename);
 const space = shared(() => TestNamespace.create('move-to-raft'));
@@ -48,7 +49,7 @@ async function setUpBackups(server: ForeignOpenBao): Promise<void> {
 }
 
 test(
-  'MOVE-1: the page moves the file storage of a pod to Raft, up to a rehearsal, and back',
+  'MOVE-1: the page moves the storage of a pod to Raft, up to a rehearsal, and back',
   async () => {
     const server = await ForeignOpenBao.start(space(), 'openbao', ON_FILES);
     const greeting = () => until('it is active', () => server.bao(['read', '-field=text', 'secret/greeting']), STEP_MS);

@@ -6,8 +6,6 @@ import type { Words } from '../../../base/words.ts';
 import { refused } from '../../../openbao/refusal.ts';
 import { describeCompared } from '../../../recovery/views/describe-compared.ts';
 import type { SandboxLogin } from '../../../sandbox/login.ts';
-import type { CommandInput } from '../../cli/command.ts';
-import { runRecover } from '../../cli/commands/recover.ts';
 import { compareContents } from '../../inspect/compare.ts';
 import { contentsOf } from '../../inspect/contents.ts';
 import { findSecret } from '../../inspect/find-secret.ts';
@@ -142,13 +140,6 @@ test('a damaged backup is named, and the one before it is searched', async () =>
     code: 'snapshot-unproven',
     message: 'bad: is damaged: cut',
   });
-});
-
-test('an older plugin is refused before a backup is opened', async () => {
-  const input = { argument: 'old/thing', options: { for: 'MCowBQYDK2VuAyEA' }, env: {} };
-  await expect(
-    runRecover(input as unknown as CommandInput, () => Promise.reject(new Error('searched'))),
-  ).rejects.toThrow('plugin is older');
 });
 
 test('a sealed namespace is named, and its secrets do not count as removed', async () => {
