@@ -6,6 +6,8 @@ import type { Words } from '../../../base/words.ts';
 import { refused } from '../../../openbao/refusal.ts';
 import { describeCompared } from '../../../recovery/views/describe-compared.ts';
 import type { SandboxLogin } from '../../../sandbox/login.ts';
+import type { CommandInput } from '../../cli/command.ts';
+import { runRecover } from '../../cli/commands/recover.ts';
 import { compareContents } from '../../inspect/compare.ts';
 import { contentsOf } from '../../inspect/contents.ts';
 import { findSecret } from '../../inspect/find-secret.ts';
