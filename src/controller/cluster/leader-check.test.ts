@@ -126,7 +126,7 @@ describe('a hand-over to members that cannot lead', () => {
 
   test('rolls a blue/green upgrade back', async () => {
     const upgrade = { strategy: 'BlueGreen', preUpgradeSnapshot: false };
-    const kube = await new RunningCluster().start({ upgrade });
+    const kube = await new RunningCluster().start({ version: '2.6.6', upgrade });
     kube.change({ version: '2.6.9', ...UNUSABLE });
     for (let times = 0; times < 30 && conditionOf(kube, 'Upgraded')?.reason !== 'RolledBack'; times += 1)
       await kube.run(1);

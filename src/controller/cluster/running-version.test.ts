@@ -8,7 +8,7 @@ async function affectedVersion(kube: OperatorFixture): Promise<string | undefine
   const conditions = kube.get(OpenBaoClusters, 'bao')?.status?.conditions;
   const condition = conditions?.find(({ type }) => type === 'ProductionReady');
   expect(condition).toBeDefined();
-  return /OpenBao (\S+) has the critical/.exec(condition?.message ?? '')?.[1];
+  return /OpenBao (\S+) [^;]*has the critical/.exec(condition?.message ?? '')?.[1];
 }
 
 test.each([
