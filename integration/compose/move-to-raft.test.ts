@@ -1,8 +1,8 @@
 /** Types the step of docs/servers/move-to-raft.md that differs in Docker Compose. */
-import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { examplesFor, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import { until } from '../servers/until.ts';
 import { ComposeProject } from './project.ts';

@@ -1,7 +1,7 @@
 /** Types the part of docs/servers/move-to-raft.md for a server with file storage and a Shamir seal. */
-import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
+import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { codeBlocksIn, examplesFor, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import { shellOn } from '../printed/shell.ts';
 import { Folder } from '../servers/folder.ts';

@@ -169,9 +169,7 @@ describe.each(['store', 'copy'])('the %s of release f4e0ad1, after two restores 
     const { stdout } = await runIn(store(), ['prune', '--dry-run', '--max-count=1', '--output=json']);
     const { held, keep } = JSON.parse(stdout) as { held: unknown; keep: { key: string }[] };
     expect(held).toMatchObject({ reason: 'EntriesLost', lastGood: withEngine });
-    expect(keep.map(({ key }) => key)).toEqual(
-      expect.arrayContaining([withEngine, live, discarded]),
-    );
+    expect(keep.map(({ key }) => key)).toEqual(expect.arrayContaining([withEngine, live, discarded]));
   });
 });
 

@@ -1,6 +1,6 @@
 /** The commands of `bao` that we print, on a real server. Where `recover` prints one, a run of it provides it. */
-import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { beforeAll, expect } from '@jest/globals';
+import { PLAIN_STORAGE } from '../../emulators/versions.ts';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { ANY_SECRET, BAO } from '../../src/printed/bao.ts';
 import { PageMachine } from '../executor/page-machine.ts';

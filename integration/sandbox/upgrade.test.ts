@@ -14,6 +14,9 @@ const [ODD_TEAM, RULES] = isOlder(VERSIONS.openbao, '2.6.0')
   ? ['al+ci', `path "${TEAM}" { capabilities = ["read"] }`]
   : ['shop/web', `path "secret/*" { capabilities = ["read"] } path "${TEAM}" { capabilities = ["deny"] }`];
 
+/** From 2.6.3 on, OpenBao refuses the whole token in place of dropping that rule. */
+const REFUSES_TOKEN = !isOlder(VERSIONS.openbao, '2.6.3');
+
 const user = (name: string, team: string): string => `
   bao write auth/userpass/users/${name} password=pw token_policies=teams
   bao write identity/entity-alias name=${name} mount_accessor=$(bao read -field=accessor sys/auth/userpass) \
@@ -44,15 +47,17 @@ test.concurrent('ASK-2: a move from Vault lists what differs, and a live OpenBao
     expect.stringMatching(
       /^access gained: denied_parameters l of secret\/q: now allows that value in a list.*policy lists/,
     ),
-    `access gained: ${TEAM}: now allows read; policy teams; affects entity odd`,
+    ...(REFUSES_TOKEN ? [] : [`access gained: ${TEAM}: now allows read; policy teams; affects entity odd`]),
     'does not work: secrets engine consul/: its plugin consul does not run',
+    ...(REFUSES_TOKEN ? [expect.stringMatching(/^does not work: tokens: .*affects .*\bodd\b/)] : []),
     'changed: type of key transit/keys/mac: was hmac, is xchacha20-poly1305',
   ]);
   expect([exitCode, output.includes('confidential'), output.includes(ODD_TEAM)]).toEqual([46, false, false]);
   const logIn = 'bao write -field=token auth/userpass/login/odd password=pw';
   const read = `VAULT_TOKEN=$(${logIn}) bao read secret/${ODD_TEAM}/db`;
   await expect(vault.shell(read)).rejects.toThrow('permission denied');
-  expect(await bao.shell(`${withOddUser}; ${read}`)).toContain('confidential');
+  const live = await bao.shell(`${withOddUser}; ${read} || true`);
+  expect(live).toMatch(REFUSES_TOKEN ? /Error reading secret\/[^]*Code: [45]/ : /confidential/);
 });
 
 test.concurrent('ASK-2: ordinary data passes, and without the old program nothing is called equal', async () => {

@@ -1,6 +1,6 @@
+import { test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { isOlder } from '../../src/base/version.ts';
-import { test } from '@jest/globals';
 import { casePlayer, rule, type UpgradeCase, WITH_DUPLICATE } from './case.ts';
 
 const TO_OPENBAO = { from: 'vault', to: 'openbao' } as const;

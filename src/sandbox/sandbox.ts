@@ -272,7 +272,10 @@ async function loadWithShamir(
   const stored = migrated === undefined ? storedRootKeyIn(sent.setup.coreEntries) : undefined;
   if (migrated === undefined) requireKnownSeal(await server.node.health(signal), stored);
   const keys = await unsealWith(server.node, given, { stored, archive: sent.archive }, signal);
-  const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker, plugins: sent.setup.plugins });
+  const clusterId = await waitUntilActive(server, initialId, signal, {
+    maker: input.maker,
+    plugins: sent.setup.plugins,
+  });
   return {
     ...sent,
     server,

@@ -1,4 +1,3 @@
-import { firstNames } from '../base/first-names.ts';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
@@ -9,6 +8,7 @@ import { allowedDataMs } from '../api/data-time.ts';
 import { programName } from '../api/product.ts';
 import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
+import { firstNames } from '../base/first-names.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import { byPlace, field, flag, sentences, type Words, words } from '../base/words.ts';

@@ -1,9 +1,9 @@
 /** Types the part of docs/servers/move-to-raft.md for the official chart, on a server as that chart runs it. */
-import { PLAIN_STORAGE } from '../../../emulators/versions.ts';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
+import { PLAIN_STORAGE } from '../../../emulators/versions.ts';
 import { codeBlocksIn, examplesFor, examplesIn } from '../../../scripts/docs/examples.ts';
 import { run } from '../../../scripts/run.ts';
 import { type ClusterManifest, merge } from '../../../src/api/testing/examples.ts';
