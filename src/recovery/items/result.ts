@@ -82,7 +82,7 @@ function leftovers({ found, plan, maySee }: Planned, writes: ItemWrites): string
  * earlier runs have brought back.
  */
 function restOfEngine({ found, destination, userNamespace }: Planned, { written }: ItemWrites): string[] {
-  const { others = 0, enable } = found;
+  const { others, enable } = found;
   const isSuccessor = enable !== undefined && destination.isOwn !== true && destination.to === undefined;
   if (!isSuccessor || others === 0 || written.size === 0) return [];
   const engine = (found.namespace + found.mount).slice(userNamespace.length);
