@@ -1,5 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { VERSIONS } from '../../emulators/versions.ts';
 import type { BackupManifest } from '../../src/archive/manifest.ts';
+import { hasStandbyReads } from '../../src/openbao/state.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
@@ -83,11 +85,10 @@ test('with the quorum lost, a backup by hand saves the survivor and deletes noth
   const [survivor, other] = lost.nodes.filter((node) => node !== leader);
   await Promise.all([leader.stop(), other?.stop()]);
   await using proxy = await FaultProxy.start(survivor?.address ?? '');
-  const { status } = await send(`${survivor?.address}/v1/${SNAPSHOT}`, {
-    headers: { 'x-vault-token': token },
-  });
-  // Up to 2.4 a standby gives no snapshot, to bao neither. The proxy then responds as later ones do.
-  if (status !== 200) {
+  // Up to 2.4 a standby gives no snapshot, to bao neither. The proxy then responds as later ones do. The version tells,
+  // and not a request: a standby of 2.7 reloads when it loses its leader, and refuses all requests for that second.
+  const givesSnapshot = hasStandbyReads({ version: VERSIONS.openbao });
+  if (!givesSnapshot) {
     const response = { status: 200, body, headers: { 'content-type': 'application/gzip' } };
     proxy.inject({ when: ({ path }) => path === `/v1/${SNAPSHOT}`, respondWith: response });
   }
@@ -114,5 +115,5 @@ test('with the quorum lost, a backup by hand saves the survivor and deletes noth
   const refused = await harness.run(['backup'], { token, addresses: [restarted.address] });
   expect(refused.exitCode).toBe(12);
   expect(refused.stderr).not.toContain('snapshot save');
-  expect(refused.stderr.includes('copy vault.db and raft')).toBe(status === 200);
+  expect(refused.stderr.includes('copy vault.db and raft')).toBe(givesSnapshot);
 });
