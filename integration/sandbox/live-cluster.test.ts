@@ -39,15 +39,15 @@ async function connect(openbao: OpenBaoServer, postgres: PostgresServer): Promis
 }
 
 /**
- * Starts OpenBao for a rehearsal and keeps it running afterwards, so that it has time to revoke and rotate. The same
- * goes for the restarted server that migrates the seal, which has a network. The log of the sandbox goes to
- * /tmp/copy.log.
+ * Starts OpenBao for a rehearsal. Once restarted on the restored data, it keeps running afterwards, so that it has time
+ * to revoke and rotate: the sandbox, and the server that migrates the seal, which has a network. The first process must
+ * end, or its lock on the data would stop the second. The log of the sandbox goes to /tmp/copy.log.
  */
 const LINGERING_SERVER = `#!/bin/sh
 name=$(basename "$HOME" | cut -d- -f1)
 mkdir -p /tmp/$name
 sed "s#$HOME/data#/tmp/$name#" /proc/self/fd/3 > /tmp/$name.json
-if [ $name = copy ] || grep -q disabled /tmp/$name.json; then stay=setsid; fi
+if [ -e /tmp/$name/vault.db ]; then stay=setsid; fi
 $stay /openbao/bao server -config=/tmp/$name.json > /tmp/$name.log 2>&1
 `;
 
