@@ -8,7 +8,15 @@ import type { Words } from '../base/words.ts';
 import { type Call, Connection, responseTo } from './connection.ts';
 import { type JsonCall, type RawResponse, sendToLeader } from './forwarded.ts';
 import { withinQuota } from './rate-limit.ts';
-import { isNotFound, notOpenBao, refused, requireNoApproval, ServerFailure, STATE_PATH } from './refusal.ts';
+import {
+  isNotFound,
+  notOpenBao,
+  refused,
+  requireCarriedOut,
+  requireNoApproval,
+  ServerFailure,
+  STATE_PATH,
+} from './refusal.ts';
 import { type ClientOptions, type Route, routeTo } from './route.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
@@ -306,8 +314,9 @@ export class OpenBaoNode {
     if (response.status >= 300) throw refused({ server: this.address, method, path, ...response });
     if (response.body === '' && !needsData) return undefined;
     const json = parse(response.body);
-    if (needsData ? !hasData(json) : json === undefined) throw notOpenBao(this.address, path);
-    return json;
+    if (needsData ? hasData(json) : json !== undefined) return json;
+    requireCarriedOut({ server: this.address, method, path, ...response });
+    throw notOpenBao(this.address, path);
   }
 
   /** Sends one request as it is, and reads the whole response. */

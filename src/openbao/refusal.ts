@@ -159,6 +159,9 @@ export function notOpenBao(server: string, path: string): Failure {
 export const AWAITS_APPROVAL = 'awaits-approval';
 
 const wrappingSchema = z.object({ wrap_info: z.object({ accessor: z.string(), ttl: z.number().optional() }) });
+const emptySchema = z.object({ request_id: z.string(), data: z.null(), auth: z.null(), warnings: z.null() });
+
+type Exchange = Pick<Refusal, 'server' | 'method' | 'path' | 'body'>;
 
 /**
  * Refuses a response by which a control group holds a request back. It is wrapped although no wrapping was asked for,
@@ -166,16 +169,26 @@ const wrappingSchema = z.object({ wrap_info: z.object({ accessor: z.string(), tt
  * @param wrapSeconds the time of the wrapping that the request has asked for
  * @throws {Failure} `server-failed` with the reason {@link AWAITS_APPROVAL}
  */
-export function requireNoApproval(
-  { server, method, path, body }: Pick<Refusal, 'server' | 'method' | 'path' | 'body'>,
-  wrapSeconds?: number,
-): void {
+export function requireNoApproval(exchange: Exchange, wrapSeconds?: number): void {
   // Spares large responses a second parsing.
-  if (!/"wrap_info":\s*\{/.test(body)) return;
-  const wrapping = wrappingSchema.safeParse(parseJson(body)).data?.wrap_info;
+  if (!/"wrap_info":\s*\{/.test(exchange.body)) return;
+  const wrapping = wrappingSchema.safeParse(parseJson(exchange.body)).data?.wrap_info;
   if (wrapping === undefined || (wrapSeconds !== undefined && wrapping.ttl === wrapSeconds)) return;
-  const problem = `was not carried out, and awaits approval (accessor ${printable(wrapping.accessor)})`;
-  throw new ServerFailure('server-failed', server, `${method} ${path}: ${problem}`, {
+  throw heldBack(exchange, `awaits approval (accessor ${printable(wrapping.accessor)})`);
+}
+
+/**
+ * {@link requireNoApproval} for a request that never gets an empty JSON response once it is carried out. A control
+ * group without `ttl` wraps nothing, so that response is all that shows it.
+ */
+export function requireCarriedOut(exchange: Exchange): void {
+  requireNoApproval(exchange);
+  if (emptySchema.safeParse(parseJson(exchange.body)).success)
+    throw heldBack(exchange, 'got the empty response of a control group without ttl');
+}
+
+function heldBack({ server, method, path }: Exchange, how: string): Failure {
+  return new ServerFailure('server-failed', server, `${method} ${path}: was not carried out, and ${how}`, {
     reason: AWAITS_APPROVAL,
     hint: 'Use a token whose policies have no control_group for this path.',
   });

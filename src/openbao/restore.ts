@@ -8,7 +8,7 @@ import { hasCapability } from './capabilities.ts';
 import { responseTo } from './connection.ts';
 import { pinConnection } from './leader.ts';
 import type { OpenBaoNode } from './node.ts';
-import { AWAITS_APPROVAL, isForeign, isRefusedFor, type Refusal, refused, requireNoApproval } from './refusal.ts';
+import { AWAITS_APPROVAL, isForeign, isRefusedFor, type Refusal, refused, requireCarriedOut } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
 import { shortText } from './short-text.ts';
 
@@ -136,7 +136,7 @@ export async function postUnmarked(
     const body = await shortText(response);
     const result = { server: leader.address, method: 'POST', path, status, location: headers.location, body };
     if (status >= 300) throw restoreRefused(result, sealType);
-    requireNoApproval(result);
+    requireCarriedOut(result);
   } catch (error) {
     if (signal.aborted) throw asFailure(signal.reason, 'interrupted').with({ cause: signal.reason, ...MAY_BE_APPLIED });
     if (error instanceof Failure)

@@ -6,7 +6,7 @@ import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
-import { errorTextOf, refused, requireNoApproval } from './refusal.ts';
+import { errorTextOf, refused, requireCarriedOut } from './refusal.ts';
 import { LEADER, type ServerRole, STANDBY } from './role.ts';
 import { shortText } from './short-text.ts';
 import type { SnapshotConnection, StreamedResponse } from './snapshot-connection.ts';
@@ -113,7 +113,7 @@ async function requireSnapshot({ status, headers, body }: StreamedResponse, serv
   const text = await shortText(body);
   const response = { server, method: 'GET', path: SNAPSHOT_PATH, status, location: headers.location, body: text };
   if (status >= 300) throw refused(response);
-  requireNoApproval(response);
+  requireCarriedOut(response);
   throw new Failure('server-failed', `${server}: returned ${type} instead of a snapshot: ${errorTextOf(text)}`, {
     hint: 'Check the address: a proxy or another service seems to respond there.',
   });

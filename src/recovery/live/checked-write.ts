@@ -85,7 +85,7 @@ async function readBack(write: Write, refusal: Failure | undefined): Promise<Fai
 
 function hintFor(difference: string): string {
   return difference === IS_MISSING
-    ? 'Either it was deleted at once, or a proxy has responded in the place of OpenBao. Check the address.'
+    ? 'Either it was deleted at once, or a proxy or a control group has dropped the write. Check address and policies.'
     : 'Either it was changed at once, or the server does not support all of it. Check it before it is used.';
 }
 
