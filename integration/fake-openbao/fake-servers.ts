@@ -1,9 +1,10 @@
+import { VERSIONS } from '../../emulators/versions.ts';
 import { SimulatedClock } from '../../simulation/machine/clock.ts';
 import type { Disk } from '../../simulation/openbao/disk.ts';
 import type { Request, Response } from '../../simulation/openbao/messages.ts';
 import { OpenBao } from '../../simulation/openbao/openbao.ts';
 import { type SealKey, sealKeyOf } from '../../simulation/openbao/seal.ts';
-import { type InitRequest, type Server, VERSION } from '../../simulation/openbao/server.ts';
+import type { InitRequest, Server } from '../../simulation/openbao/server.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
 import { type DiskChange, firstRequests, keyOf, MEMBERS, type Name, type Servers, type Start } from './servers.ts';
 
@@ -56,7 +57,7 @@ export class FakeServers implements Servers {
     const key = (id: string): SealKey => sealKeyOf(id, Buffer.from(keyOf(id), 'hex'));
     const keys = [key(current), ...(previous === undefined ? [] : [key(previous)])] as const;
     const start = initializes ? { initialize: firstRequests() as InitRequest[] } : { joins: MEMBERS };
-    this.#openbao.start({ id: name, host: name, version: VERSION, keys, ...start }, this.diskOf(name));
+    this.#openbao.start({ id: name, host: name, version: VERSIONS.openbao, keys, ...start }, this.diskOf(name));
     return Promise.resolve();
   }
 

@@ -1,9 +1,10 @@
 /**
- * Holds the fake of `simulation/openbao/` against real servers. Where versions differ, the fake follows 2.6.2: see
- * `STANDBYS_SERVE` and `OLDER_ENTRIES`.
+ * Holds the fake of `simulation/openbao/` against real servers of the same version. Where 2.4 differs, the fake follows
+ * the later ones: see `STANDBYS_SERVE` and `OLDER_ENTRIES`.
  */
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
+import { redirectsRestore } from '../../simulation/openbao/standby.ts';
 import { forAll, oracleTimeout } from '../../src/base/testing/oracle.ts';
 import { enable, initialize, rotate, start, stop, write } from './actions.ts';
 import { Comparison } from './comparison.ts';
@@ -156,6 +157,8 @@ describe('the fake of OpenBao shows the same facts as real servers', () => {
       await both.step({ type: 'log in', at: SECOND, by: 'jwt', isValid: true }, { type: 'snapshot', at: SECOND });
       expect(both.fake.outcomes).toMatchObject([{ status: 400 }, { status: 307 }]);
       const refused = await both.step({ type: 'restore', at: THIRD, snapshot: 0, isForced: false });
-      expect(refused[THIRD]).toEqual({ state: 'sealed' });
+      const isRedirected = redirectsRestore(VERSIONS.openbao);
+      expect(both.fake.outcomes).toMatchObject([{ status: isRedirected ? 307 : 204 }]);
+      expect(refused[THIRD].state).toBe(isRedirected ? 'standby' : 'sealed');
     });
 });

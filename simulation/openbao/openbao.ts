@@ -35,7 +35,7 @@ const OTHER_SEAL =
   'use the snapshot-force API to bypass this check';
 
 /**
- * All servers of OpenBao in a world, whichever clusters they form. They behave as version 2.6 does with a static seal.
+ * All servers of OpenBao in a world, whichever clusters they form. They behave as 2.6 and 2.7 do with a static seal.
  */
 export class OpenBao {
   readonly raft: Raft;
@@ -109,7 +109,7 @@ export class OpenBao {
    */
   #handle(server: Server, replica: Replica, request: Request): Response | undefined {
     const { isLeader, missedRestore } = server;
-    if (!isLeader && !isTriedAtStandby(missedRestore, request)) return undefined;
+    if (!isLeader && !isTriedAtStandby(server.settings.version, missedRestore, request)) return undefined;
     const storage = new Transaction(entriesSeenBy(missedRestore, replica.entries));
     const call = { ...request, body: request.body ?? {}, storage, now: this.#clock.now() };
     const routes = request.path.startsWith('sys/') ? this.#serverRoutes(server, replica) : [];
@@ -172,7 +172,7 @@ export class OpenBao {
 
   /**
    * Handles the restore of a snapshot. A server responds before it applies the snapshot, so one that stops in between
-   * keeps its data. A standby fails, and seals itself.
+   * keeps its data. A standby that takes it fails, and seals itself.
    */
   #restore(server: Server, upload: Buffer, isForced: boolean): Response {
     const snapshot = readArchive(upload);

@@ -1,3 +1,4 @@
+import { isOlder } from '../../src/base/version.ts';
 import { isLogin } from './auth-methods.ts';
 import { clusterIdIn } from './first-data.ts';
 import type { Request } from './messages.ts';
@@ -16,14 +17,24 @@ export const SNAPSHOT_PATH = /^sys\/storage\/raft\/snapshot(-force)?$/;
 /** The keys that a server has in memory. */
 const CACHED = /^(core\/(mounts|auth|cluster)|sys\/policy)\//;
 
+/** Whether a standby of a version redirects a restore. Before 2.7.3 it takes the snapshot, fails and seals itself. */
+export function redirectsRestore(version: string): boolean {
+  return !isOlder(version, '2.7.3');
+}
+
 /**
  * Whether a standby tries a request on its own data first, as it does from OpenBao 2.5 on, with or without a leader.
  */
-export function isTriedAtStandby(missed: MissedRestore | undefined, { method, path }: Request): boolean {
+export function isTriedAtStandby(
+  version: string,
+  missed: MissedRestore | undefined,
+  { method, path }: Request,
+): boolean {
   if (isLogin(path)) return true;
   // It hashes tokens with the salt of the earlier cluster, and finds none.
   if (missed && clusterIdIn(missed.before) !== clusterIdIn(missed.now)) return false;
-  return SNAPSHOT_PATH.test(path) || (['GET', 'LIST'].includes(method) && !path.includes('/autopilot/'));
+  if (SNAPSHOT_PATH.test(path)) return method === 'GET' || !redirectsRestore(version);
+  return ['GET', 'LIST'].includes(method) && !path.includes('/autopilot/');
 }
 
 /** The entries as a server sees them: a standby does not notice what a restore has changed in mounts and policies. */
