@@ -2,7 +2,7 @@ import { type BackupSpec, backupTimeout } from '../api/cluster/backup.ts';
 import type { Condition, Finding } from '../api/condition.ts';
 import type { Reason } from '../api/reasons.ts';
 import { controlCharacterProblem } from '../api/target-rules.ts';
-import { sentence } from '../base/failure.ts';
+import { sentence, withoutStop } from '../base/failure.ts';
 import { shellWords } from '../base/shell.ts';
 import { formatBytes } from '../base/units.ts';
 import type { ClusterNames } from '../model/names.ts';
@@ -49,7 +49,10 @@ export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Rea
     obstacleOf('TargetNotUsable', nameProblem(backup)),
     // Without the executor, no Job can try the login or the bucket.
     obstacleOf('PodStuck', seen.image),
-    obstacleOf('OtherVersion', status.executorProblem && `${status.executorProblem}. ${UNTIL_SAME_VERSION}`),
+    obstacleOf(
+      'OtherVersion',
+      status.executorProblem && `${withoutStop(status.executorProblem)}. ${UNTIL_SAME_VERSION}`,
+    ),
     login?.status === 'False' ? login : undefined,
     obstacleOf('NetworkClosed', seen.storageBlocked),
     obstacleOf('TargetNotUsable', targetProblem(status, seen.storageHint)),

@@ -49,7 +49,7 @@ test.each([
   await end(kube, 'bao-inventory', LISTED);
   await pin(kube, 'localhost/other');
   await end(kube, 'bao-inventory', { ...LISTED, executorVersion });
-  const message = expect.stringMatching(new RegExp(`localhost/other ${says}.*spec.backup.executorImage`));
+  const message = expect.stringMatching(new RegExp(`localhost/other ${says}.*spec.backup.executorImage.*\\w\\. Until`));
   expect(readyOf(kube)).toMatchObject({ status: 'False', reason: 'OtherVersion', message });
   expect(kube.get(CronJob, 'bao-backup')?.spec.suspend).not.toBe(true);
 
