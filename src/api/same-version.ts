@@ -29,6 +29,12 @@ export function callerVersionIn(args: readonly string[]): string | undefined {
   return args.find((arg) => arg.startsWith(prefix))?.slice(prefix.length);
 }
 
+/** The name under which the plugin writes, and owns fields. */
+export const PLUGIN_AGENT = 'kubectl-openbao';
+
+/** Annotation of an OpenBaoRestore: the version of the plugin that has created it. */
+export const PLUGIN_VERSION = 'openbao.org/plugin-version';
+
 /** One of our programs. Its version is undefined if it is too old to name it. */
 export type OurProgram = readonly [name: string, version: string | undefined];
 

@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { OWN_VERSION, PLUGIN_AGENT, PLUGIN_VERSION } from '../../api/same-version.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
@@ -54,6 +55,23 @@ test('the copy of a restore that was cancelled before it ran does not run either
   kube.api.create(OpenBaoRestores, { metadata: { namespace, name, annotations }, spec });
   await kube.reconcileRestore();
   expect(kube.status).toMatchObject({ phase: 'Failed', message: expect.stringContaining('is a copy') });
+});
+
+test.each([
+  [PLUGIN_AGENT, undefined, 'Failed', 'the plugin is older than 0.7, and the operator has version'],
+  [PLUGIN_AGENT, '9.0.0', 'Failed', 'the plugin has version 9.0.0, and the operator has version'],
+  [PLUGIN_AGENT, OWN_VERSION, 'Completed', 'restored'],
+  ['kubectl-client-side-apply', '9.0.0', 'Completed', 'restored'],
+])('a restore by %s with the plugin version %s ends as %s', async (manager, version, phase, message) => {
+  const kube = await prepare();
+  const { metadata, spec } = kube.restore;
+  kube.api.delete(OpenBaoRestores, metadata);
+  const { namespace, name } = metadata;
+  const annotations = version === undefined ? {} : { [PLUGIN_VERSION]: version };
+  kube.api.create(OpenBaoRestores, { metadata: { namespace, name, annotations }, spec }, { manager });
+  await kube.until(phase);
+  expect(kube.status.message).toContain(message);
+  expect(kube.replacements).toBe(phase === 'Completed' ? 1 : 0);
 });
 
 const podOf = (kube: RestoringCluster, job: string) =>

@@ -1,8 +1,9 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
+import { isSameSeries, OWN_VERSION, PLUGIN_AGENT, PLUGIN_VERSION, versionFailure } from '../../api/same-version.ts';
 import { Failure } from '../../base/failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job } from '../../kube/kinds.ts';
-import { isOwnedBy, keyOf, type Stored } from '../../kube/object.ts';
+import { isOwnedBy, keyOf, type KubeObject, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { CLUSTER_UID, clusterNameIn, isLiveClusterOf, OpenBaoRestores, restoreJobName } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
@@ -20,6 +21,10 @@ const clusterRef = (restore: Restore): { readonly namespace: string; readonly na
   name: clusterNameIn(restore),
 });
 
+const ownersOf = ({ metadata }: KubeObject): Pick<NonNullable<KubeObject['metadata']>, 'managedFields'> => ({
+  managedFields: metadata?.managedFields,
+});
+
 /** Records in a restore its own UID, and that of the first cluster that it finds. Copies of it keep both. */
 export async function bind({ client, clusters }: Operator, restore: Restore, signal: AbortSignal): Promise<Restore> {
   const { uid, annotations: before = {} } = restore.metadata;
@@ -30,13 +35,26 @@ export async function bind({ client, clusters }: Operator, restore: Restore, sig
     [BEGUN]: before[BEGUN] ?? uid,
     ...(isNew && { [CLUSTER_UID]: cluster.metadata.uid }),
   };
-  return client.patch(OpenBaoRestores, restore.metadata, { metadata: { uid, annotations } }, signal);
+  const bound = await client.patch(OpenBaoRestores, restore.metadata, { metadata: { uid, annotations } }, signal);
+  // The result of a write has no managedFields, which show whether the plugin has created it.
+  return { ...bound, metadata: { ...bound.metadata, ...ownersOf(restore) } };
 }
 
 /** @throws {Failure} `config` for a copy of another restore */
 export function requireOriginal({ metadata }: Restore): void {
   if ((metadata.annotations?.[BEGUN] ?? metadata.uid) === metadata.uid) return;
   throw new Failure('config', 'this is a copy of another OpenBaoRestore, which may have run or been cancelled');
+}
+
+/** @throws {Failure} `other-version` for a restore that a plugin of another minor version has planned */
+export function requireSamePlugin(restore: Restore): void {
+  const { managedFields = [] } = ownersOf(restore);
+  const isOfPlugin = managedFields.some(
+    ({ manager, fieldsV1 = {} }) => manager === PLUGIN_AGENT && 'f:spec' in (fieldsV1 as object),
+  );
+  const version = restore.metadata.annotations?.[PLUGIN_VERSION];
+  if (isOfPlugin && !isSameSeries(version))
+    throw versionFailure(['the plugin', version], ['the operator', OWN_VERSION]);
 }
 
 /**

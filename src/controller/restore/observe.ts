@@ -10,7 +10,7 @@ import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
 import { readUncachedPods } from '../model/uncached-pods.ts';
 import { auditAfterCheck, auditAfterReading, auditWaitOf } from './audit.ts';
-import { requireOriginal } from './binding.ts';
+import { requireOriginal, requireSamePlugin } from './binding.ts';
 import { requireOwned, type RestoreReadContext, timeInPhase } from './context.ts';
 import type { Marked } from './members.ts';
 import type { ObservedJob, RestoreObservation } from './observed.ts';
@@ -31,6 +31,7 @@ export async function observeRestore(ctx: RestoreReadContext): Promise<Partial<R
   switch (phaseOf(ctx.restore)) {
     case 'Pending':
       requireOriginal(ctx.restore);
+      requireSamePlugin(ctx.restore);
       serversOf(ctx).requireLogin(ctx);
       requirePartialPossible(ctx);
       return { obstacle: obstacleTo(ctx) ?? rotationObstacle(ctx), auditWait: auditWaitOf(ctx) };

@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
-import { forOwnVersion } from '../../api/same-version.ts';
+import { forOwnVersion, OWN_VERSION, PLUGIN_VERSION } from '../../api/same-version.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import { executorIn } from '../../health/job-failure.ts';
@@ -72,7 +72,7 @@ test.each([
   expect(all().map(({ spec, metadata }) => [spec?.source, metadata.annotations])).toEqual([
     [
       { key: KEY, ...store },
-      { [CLUSTER_UID]: expect.any(String), ...annotations },
+      { [CLUSTER_UID]: expect.any(String), [PLUGIN_VERSION]: OWN_VERSION, ...annotations },
     ],
   ]);
 });
@@ -117,7 +117,7 @@ test.each([
   const { restore, all } = scene(listing);
   expect(await restore(line)).toContain('own Job chooses');
   expect(all().map(({ spec, metadata }) => [spec?.source, Object.keys({ ...metadata.annotations })])).toEqual([
-    [source, [CLUSTER_UID]],
+    [source, [CLUSTER_UID, PLUGIN_VERSION]],
   ]);
 });
 

@@ -4,6 +4,7 @@ import type { ChoiceView } from '../../api/candidates.ts';
 import { type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { blockingStall } from '../../api/condition.ts';
 import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
+import { OWN_VERSION, PLUGIN_VERSION } from '../../api/same-version.ts';
 import { Failure } from '../../base/failure.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
 import { warning } from '../../base/words.ts';
@@ -151,6 +152,7 @@ export async function createRestore(
       namespace,
       annotations: {
         [CLUSTER_UID]: uid,
+        [PLUGIN_VERSION]: OWN_VERSION,
         ...(asLatest && (asLatest.before ? { [AS_LATEST_BEFORE]: asLatest.before } : { [AS_LATEST]: 'true' })),
       },
     } as unknown as Stored<OpenBaoRestore>['metadata'],

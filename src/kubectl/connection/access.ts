@@ -1,11 +1,9 @@
+import { PLUGIN_AGENT } from '../../api/same-version.ts';
 import { shellWords } from '../../base/shell.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global-flags.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { type KubeTarget, readKubeconfig, selectTarget } from './target.ts';
-
-/** The name under which the plugin writes, and owns fields. */
-export const PLUGIN_AGENT = 'kubectl-openbao';
 
 /** The part of a client that cannot write. */
 export type ReadOnlyClient = Pick<KubeClient, 'get' | 'list' | 'read'>;

@@ -1,7 +1,7 @@
 /** Who owns the fields of an object that the plugin has created again. */
 import type { V1ManagedFieldsEntry } from '@kubernetes/client-node';
+import { PLUGIN_AGENT } from '../../../api/same-version.ts';
 import type { Wire } from '../../../kube/object.ts';
-import { PLUGIN_AGENT } from '../../connection/access.ts';
 
 type Owner = Wire<V1ManagedFieldsEntry>;
 
