@@ -123,7 +123,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Retention of {{ $labels.namespace }}/{{ $labels.name }} is held ({{ $labels.reason }})
-          description: The latest backup lacks data of an older one, or the executor is too old. Get the data back, or accept the loss.
+          description: The latest backup lacks data of an older one. Get the data back, or accept the loss.
           runbook_url: docs/runbooks/retention-held.md
   - name: openbao-clusters
     rules:

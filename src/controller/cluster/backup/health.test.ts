@@ -365,14 +365,14 @@ describe('a rehearsal', () => {
     expect(bao.status.recent?.map(({ key }) => key)).not.toContain(made(3).key);
   });
 
-  test('that finds no backup corrects the history, by a listing if its executor is older', async () => {
+  test('that finds no backup corrects the history, by a listing if its report has no inventory', async () => {
     const none = { failure: { code: 'object-missing', exitCode: 25, message: 'there is no backup' } };
     const bao = await Fixture.start();
-    const older = await Fixture.start();
+    const unlisted = await Fixture.start();
     await bao.run('rehearsal', { ...none, inventory: { count: 0, bytes: 0 } });
     expect(bao.condition('BackupHealthy')).toMatch(/^False BackupMissing/);
-    await older.run('rehearsal', none);
-    expect(older.kube.get(Job, 'bao-inventory')).toBeDefined();
+    await unlisted.run('rehearsal', none);
+    expect(unlisted.kube.get(Job, 'bao-inventory')).toBeDefined();
   });
 
   test('names what it did not try', async () => {
