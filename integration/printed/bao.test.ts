@@ -436,7 +436,8 @@ testCommands(runnerOf(BAO, type), {
       /Root Token: (\S+)/.exec(await until('it starts', () => succeed('bao operator init', env)))?.[1] ?? '';
     await until('it is active', () => succeed('bao secrets enable kv; bao write kv/db value=kept', env));
     const printedBy = await provoke('backup-executor backup', env);
-    await succeed('kill $(cat 8400.pid); while bao status >/dev/null 2>&1; do sleep 0.1; done; rm 8400.pid', env);
+    // Pebble stays locked after the listener has closed.
+    await succeed('pid=$(cat 8400.pid); kill $pid; while [ -e /proc/$pid/exe ]; do sleep 0.1; done; rm 8400.pid');
     const migration = [`storage_source ${storage.file}`, `storage_destination ${storage.raft}`];
     await machine().write('/var/tmp/migrate.hcl', [...migration, 'cluster_addr = "http://127.0.0.1:8401"'].join('\n'));
 
