@@ -94,15 +94,14 @@ test('with the quorum lost, a backup by hand saves the survivor and deletes noth
   }
   const run = (...flags: string[]) =>
     harness.run(['backup', '--max-count=1', ...flags], { token, addresses: [proxy.address] });
-  const [manual, scheduled] = await Promise.all([run(), run('--kind=scheduled')]);
+  const [manual, scheduled] = await Promise.all([run('--output=json'), run('--kind=scheduled')]);
   expect(scheduled).toMatchObject({ exitCode: 12 });
-  expect(manual).toMatchObject({
-    exitCode: 0,
-    report: {
-      withoutLeader: true,
-      inventory: { count: 2 },
-      notes: [expect.stringContaining('may lack the last writes')],
-    },
+  expect(manual).toMatchObject({ exitCode: 0 });
+  // Not the report file, which has notes only where they fit.
+  expect(JSON.parse(manual.stdout)).toMatchObject({
+    withoutLeader: true,
+    inventory: { count: 2 },
+    notes: [expect.stringContaining('may lack the last writes')],
   });
 
   // What a standby responds once it has restarted without a leader.
