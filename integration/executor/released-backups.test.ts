@@ -81,8 +81,9 @@ function runIn(folder: Folder, args: readonly string[], env: Readonly<Record<str
 /**
  * Checks a sample that has lost the transit key `cards` on a fresh server: the key from the backup `withKey` decrypts
  * `ciphertext`, `latest` is refused, and that backup is restored by its name.
+ * @param needs the oldest OpenBao that runs its data. With an older one, the restore has to be refused.
  */
-async function expectKeyBack(commit: string, withKey: string, ciphertext: string): Promise<void> {
+async function expectKeyBack(commit: string, withKey: string, ciphertext: string, needs?: string): Promise<void> {
   await using untouched = await copyStore(commit);
   await using fresh = await serverFor(commit);
   const access = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken() };
@@ -98,6 +99,11 @@ async function expectKeyBack(commit: string, withKey: string, ciphertext: string
     exitCode: 2,
     report: { verdict: { doubt: { reason: 'EntriesLost', alternative: withKey } } },
   });
+  if (isOlder(VERSIONS.openbao, needs)) {
+    const refused = await runIn(untouched, ['restore', withKey], access);
+    expect(refused).toMatchObject({ exitCode: 41, stderr: expect.stringContaining(VERSIONS.openbao) });
+    return;
+  }
   // The server may be older than the one that made the backup.
   expect(await runIn(untouched, ['restore', withKey, '--force'], access)).toMatchObject({ exitCode: 0 });
 }
@@ -341,6 +347,6 @@ describe('HISTORY-6: the store of release 14096868, with a lost auth method and 
   });
 
   test('on a server, the recovered key decrypts, latest is refused, and a named backup is restored', async () => {
-    await expectKeyBack(commit, withKey, 'vault:v1:TJjaBqKClXRHtQk9poJgJqN0nDpGHET5L7KHB+Mupd6D');
+    await expectKeyBack(commit, withKey, 'vault:v1:TJjaBqKClXRHtQk9poJgJqN0nDpGHET5L7KHB+Mupd6D', '2.7.0');
   });
 });
