@@ -1,4 +1,4 @@
-import type { V1ObjectMeta } from '@kubernetes/client-node';
+import type { V1ManagedFieldsEntry, V1ObjectMeta } from '@kubernetes/client-node';
 
 /**
  * The JSON form of a type of @kubernetes/client-node. Times are strings, and everything is read-only, since cached
@@ -76,6 +76,11 @@ export function refOf(key: Key): Ref {
 /** An object as it came from the API server, with its kind, which items of lists lack. */
 export function complete<T extends KubeObject>(kind: Kind<T>, raw: unknown): Stored<T> {
   return { ...(raw as Stored<T>), apiVersion: kind.apiVersion, kind: kind.kind };
+}
+
+/** The entries of `managedFields` that own a part of the spec: who has written it, and when. */
+export function specOwnersOf({ metadata }: KubeObject): Wire<V1ManagedFieldsEntry>[] {
+  return (metadata?.managedFields ?? []).filter(({ fieldsV1 = {} }) => 'f:spec' in (fieldsV1 as object));
 }
 
 /** Like {@link complete}, but as the object is kept in memory: without `managedFields`. */

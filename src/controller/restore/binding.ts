@@ -3,7 +3,7 @@ import { isSameSeries, OWN_VERSION, PLUGIN_AGENT, PLUGIN_VERSION, versionFailure
 import { Failure } from '../../base/failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job } from '../../kube/kinds.ts';
-import { isOwnedBy, keyOf, type KubeObject, type Stored } from '../../kube/object.ts';
+import { isOwnedBy, keyOf, specOwnersOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { CLUSTER_UID, clusterNameIn, isLiveClusterOf, OpenBaoRestores, restoreJobName } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
@@ -21,10 +21,6 @@ const clusterRef = (restore: Restore): { readonly namespace: string; readonly na
   name: clusterNameIn(restore),
 });
 
-const ownersOf = ({ metadata }: KubeObject): Pick<NonNullable<KubeObject['metadata']>, 'managedFields'> => ({
-  managedFields: metadata?.managedFields,
-});
-
 /** Records in a restore its own UID, and that of the first cluster that it finds. Copies of it keep both. */
 export async function bind({ client, clusters }: Operator, restore: Restore, signal: AbortSignal): Promise<Restore> {
   const { uid, annotations: before = {} } = restore.metadata;
@@ -37,7 +33,8 @@ export async function bind({ client, clusters }: Operator, restore: Restore, sig
   };
   const bound = await client.patch(OpenBaoRestores, restore.metadata, { metadata: { uid, annotations } }, signal);
   // The result of a write has no managedFields, which show whether the plugin has created it.
-  return { ...bound, metadata: { ...bound.metadata, ...ownersOf(restore) } };
+  const metadata = { ...bound.metadata, managedFields: specOwnersOf(restore) };
+  return { ...bound, metadata };
 }
 
 /** @throws {Failure} `config` for a copy of another restore */
@@ -48,10 +45,7 @@ export function requireOriginal({ metadata }: Restore): void {
 
 /** @throws {Failure} `other-version` for a restore that a plugin of another minor version has planned */
 export function requireSamePlugin(restore: Restore): void {
-  const { managedFields = [] } = ownersOf(restore);
-  const isOfPlugin = managedFields.some(
-    ({ manager, fieldsV1 = {} }) => manager === PLUGIN_AGENT && 'f:spec' in (fieldsV1 as object),
-  );
+  const isOfPlugin = specOwnersOf(restore).some(({ manager }) => manager === PLUGIN_AGENT);
   const version = restore.metadata.annotations?.[PLUGIN_VERSION];
   if (isOfPlugin && !isSameSeries(version))
     throw versionFailure(['the plugin', version], ['the operator', OWN_VERSION]);

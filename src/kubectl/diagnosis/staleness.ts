@@ -1,9 +1,8 @@
-import type { V1ObjectMeta } from '@kubernetes/client-node';
 import { action } from '../../advice/actions.ts';
 import type { Advice } from '../../advice/advice.ts';
 import { GRACE_PERIOD_MS } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { Stored, Wire } from '../../kube/object.ts';
+import { specOwnersOf, type Stored } from '../../kube/object.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 /** Why the status of a cluster may not describe the present. */
@@ -61,9 +60,8 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
 }
 
 /** When the spec was last written, in milliseconds since the epoch. */
-function lastChange({ metadata }: Stored<OpenBaoCluster>): number {
-  const { creationTimestamp } = metadata;
-  const { managedFields = [] } = metadata as Wire<V1ObjectMeta>;
-  const writes = managedFields.filter(({ fieldsV1 = {} }) => 'f:spec' in (fieldsV1 as object));
+function lastChange(cluster: Stored<OpenBaoCluster>): number {
+  const { creationTimestamp } = cluster.metadata;
+  const writes = specOwnersOf(cluster);
   return Math.max(Date.parse(creationTimestamp), ...writes.map(({ time = creationTimestamp }) => Date.parse(time)));
 }
