@@ -159,6 +159,8 @@ describe('the fake of OpenBao shows the same facts as real servers', () => {
       const refused = await both.step({ type: 'restore', at: THIRD, snapshot: 0, isForced: false });
       const isRedirected = redirectsRestore(VERSIONS.openbao);
       expect(both.fake.outcomes).toMatchObject([{ status: isRedirected ? 307 : 204 }]);
-      expect(refused[THIRD].state).toBe(isRedirected ? 'standby' : 'sealed');
+      expect(refused[THIRD]).toEqual(
+        isRedirected ? expect.objectContaining({ state: 'standby' }) : { state: 'sealed' },
+      );
     });
 });
