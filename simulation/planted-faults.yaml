@@ -22,6 +22,21 @@
     with: if (found !== null) throw new LatestRefused(
   history: { site: servers, seed: 1, setup: *keepsAll, steps: [{ do: backUp }] }
 
+- id: last-copy/no-undo
+  says: Without a terminal, a restore makes no backup first.
+  plant:
+    file: executor/cli/commands/restore.ts
+    replace: 'backUp: options.skipBackup === true ?'
+    with: 'backUp: !process.stdin.isTTY ?'
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsAll
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: restore, row: 0, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
+
 - id: retention/pin
   says: Retention ignores pins.
   plant:

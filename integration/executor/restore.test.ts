@@ -40,6 +40,44 @@ test('one that it drops again is not called restored', async () => {
   expect(await openbao().secret('greeting')).toBe('later');
 });
 
+test('without a terminal, the current data is backed up first, and a restore that cannot do that is refused', async () => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  const token = await openbao().adminToken();
+  await openbao().setSecret('greeting', 'backed up');
+  await harness.run(['backup']);
+  await openbao().setSecret('greeting', 'later');
+  const { report } = await harness.run(['restore'], { token });
+  expect(await openbao().secret('greeting')).toBe('backed up');
+  await harness.run(['restore', report.restored.preRestoreBackup], { token });
+  expect(await openbao().secret('greeting')).toBe('later');
+
+  const [first = ''] = await harness.snapshotKeys();
+  const policy = 'path "sys/storage/raft/snapshot" { capabilities = ["update"] }';
+  await openbao().write('sys/policies/acl/only-restore', { policy });
+  await openbao().write('auth/token/create', { id: 'only-restore', policies: ['only-restore'] });
+  const refused = await harness.run(['restore', first], { token: 'only-restore' });
+  expect(refused.stderr).toMatch(/could not be backed up, so nothing was restored[^]*add --skip-backup/);
+  expect(await openbao().secret('greeting')).toBe('later');
+  expect(await harness.run(['restore', first, '--yes'], { token: 'only-restore' })).toMatchObject({ exitCode: 0 });
+  expect(await openbao().secret('greeting')).toBe('backed up');
+});
+
+test('a secret ID for one login is enough for the backup and the restore', async () => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  const policy = 'path "sys/storage/raft/snapshot" { capabilities = ["read", "update"] }';
+  await harness.run(['backup']);
+  await openbao().write('sys/policies/acl/once', { policy });
+  await openbao().write('sys/auth/once', { type: 'approle' });
+  await openbao().write('auth/once/role/r', { role_id: 'r', token_policies: ['once'], secret_id_num_uses: 1 });
+  await openbao().write('auth/once/role/r/custom-secret-id', { secret_id: 's' });
+  const env = { BAO_APPROLE_MOUNT: 'once', BAO_ROLE_ID_FILE: '{role}', BAO_SECRET_ID_FILE: '{secret}' };
+  const credentials = { ...minio().credentials, role: 'r', secret: 's' };
+  expect(await harness.run(['restore'], { token: '', env, credentials })).toMatchObject({
+    exitCode: 0,
+    report: { restored: { proven: true, preRestoreBackup: expect.any(String) } },
+  });
+});
+
 test('a restore that does not settle is recorded, says how to undo it, and later ones do not displace its backup', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   const token = await openbao().adminToken();

@@ -26,11 +26,14 @@ test.concurrent(
     expect(await site.execute('restore', backup, '--only-missing')).toEqual(
       ended(0, /Nothing to restore[^]*not compared/),
     );
-    const only = ['restore', backup, '--only=secret/', '--only=transit', '--only=pki', '--only=ssh'];
+    expect(await site.execute('restore', backup, '--only=secret/', '--yes')).toEqual(
+      ended(41, /secret\/: it is not lost[^]*--reset/),
+    );
+    const reset = ['restore', backup, '--reset=secret/', '--reset=transit', '--reset=pki', '--reset=ssh'];
 
-    const late = await site.interrupted('the current data is in', 'bao write secret/unseen value=new', ...only);
+    const late = await site.interrupted('the current data is in', 'bao write secret/unseen value=new', ...reset);
     expect(late).toEqual(ended(41, /nothing was restored: the live data has changed since the plan/));
-    expect(await site.execute(...only)).toEqual(
+    expect(await site.execute(...reset)).toEqual(
       ended(0, /secret\/ still.*disappear: 2, that change back: 1, that return: 1/),
     );
     expect(JSON.parse(await site.shell('bao list -format=json secret'))).toEqual(['changed', 'deleted']);
@@ -38,7 +41,6 @@ test.concurrent(
     await site.shell(`bao write -f transit/keys/app/rotate; bao write ssh/config/ca key_type=ed25519
     bao write pki/revoke serial_number=$(bao write -field=serial_number pki/issue/any common_name=a)
     bao write pki/keys/generate/internal key_type=ec`);
-    const reset = only.map((word) => word.replace('--only', '--reset'));
     const refused = await site.execute(...reset, '--allow-lost-writes');
     expect(refused).toEqual(ended(41, /pki\/: it has revocations/));
     for (const mount of ['transit', 'ssh', 'pki']) expect(refused.output).toContain(`${mount}/: it has private keys`);
@@ -52,16 +54,18 @@ test.concurrent('PARTIAL-7: a repeated restore changes nothing, and only --reset
   const backup = await site.backUp();
   await site.shell('bao secrets disable app; bao write secret/db value=wrong');
   const only = ['restore', backup, '--only=app', '--only=secret'];
+  expect(await site.execute(...only)).toEqual(ended(41, /secret\/: it is not lost/));
+  const first = ['restore', backup, '--only=app', '--reset=secret'];
   // A refusal is no earlier run, although the mount has changed since.
-  const late = await site.interrupted('the current data is in', 'bao write secret/db value=worse', ...only);
+  const late = await site.interrupted('the current data is in', 'bao write secret/db value=worse', ...first);
   expect(late.exitCode).toBe(41);
-  expect(await site.execute(...only)).toEqual(ended(0, /DISCARDS the changes to secret\/ .*1 changed/));
+  expect(await site.execute(...first)).toEqual(ended(0, /DISCARDS the changes to secret\/ .*1 changed/));
 
   const values = () => site.shell('for name in app secret; do bao read -field=value $name/db; done');
   await site.shell('for name in app secret; do bao write $name/db value=later; done');
   expect(await site.execute(...only)).toEqual(ended(0, /Nothing to restore[^]*app\/ is back already/));
   // By now latest is the backup that ended the first run.
-  expect(await site.execute('restore', 'latest', '--only=app')).toEqual(ended(41, /another backup was[^]*--reset/));
+  expect(await site.execute('restore', 'latest', '--only=app')).toEqual(ended(41, /is not lost[^]*--reset/));
   expect(await values()).toBe('laterlater');
 
   const { output } = await site.execute('restore', backup, '--reset=app');
@@ -77,7 +81,7 @@ test.concurrent('PARTIAL-7: a repeated restore changes nothing, and only --reset
   expect(killed.exitCode).toBe(137);
   await until('it serves', () => site.shell('bao write app/newest value=1'));
   expect(await values()).toBe('laterlater');
-  expect(await site.execute('restore', holder, '--only=app')).toEqual(ended(41, /may have reset it[^]*--reset/));
+  expect(await site.execute('restore', holder, '--only=app')).toEqual(ended(41, /is not lost[^]*--reset/));
   expect(await site.shell('bao read -field=value app/newest')).toBe('1');
 
   const file = join(dirname(site.servers[0].file), backup);
@@ -88,7 +92,7 @@ test.concurrent('PARTIAL-7: a repeated restore changes nothing, and only --reset
     '--dry-run',
     `--seal-file=${site.servers[0].file}`,
   );
-  expect(alone).toEqual(ended(0, /NOT checked whether an earlier run.*no store/));
+  expect(alone).toEqual(ended(41, /is not lost[^]*--reset/));
 });
 
 test.concurrent(

@@ -46,4 +46,8 @@ function checkRestore({ model, site }: Scene, { restore, isPartial }: Observed<'
   if (isPartial) violated('lost-write', `a partial restore removes ${some(gone)}`);
   else if (!model.isRestoreOrdered && !model.isDataGone)
     violated('replaced-unasked', `a restore that nobody ordered for this cluster removes ${some(gone)}`);
+  else if (!model.isDataGone && model.isOrderUnattended) {
+    const unsaved = [...gone].filter((each) => !model.allBackups().some(({ snapshot }) => snapshot.secrets.has(each)));
+    if (unsaved.length > 0) violated('no-undo', `a restore removes the last copy of ${some(unsaved)}`);
+  }
 }

@@ -33,6 +33,8 @@ export class Model {
   acceptsOldDisk = false;
   /** Whether the ordered restore reads the copy. The first store cannot know of that. */
   isOrderFromCopy = false;
+  /** Whether the ordered restore is a script's. Nobody can then agree to a restore without an undo. */
+  isOrderUnattended = false;
   /** When data was last restored into production, which secrets, and whether its store could have learned of that. */
   lastRestore:
     { readonly time: number; readonly secrets: ReadonlySet<string>; readonly isRecordable: boolean } | undefined;

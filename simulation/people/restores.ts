@@ -15,11 +15,13 @@ export async function restoreByExecutor(scene: Scene, backup: string, launch: Pa
   const others = model.orders;
   model.orders = [backup];
   model.isOrderFromCopy = launch.env?.BACKUP_BUCKET === COPY_BUCKET;
+  model.isOrderUnattended = launch.answers === undefined;
   const run = await world.finish(site.startExecutor(['restore', backup], launch));
   // A server applies a snapshot even if its sender has died.
   await world.clock.run(10_000);
   if (model.orders.length === 0) scene.reached('data is restored by an order');
   model.orders = others;
+  model.isOrderUnattended = false;
   return run;
 }
 

@@ -112,8 +112,6 @@ export const partialPlanSchema = z.object({
   /** What a person has to do afterwards, in sentences. */
   followUp: z.array(z.string()).readonly().optional(),
   backAlready: z.array(backAlreadySchema).readonly().optional(),
-  /** Why it is not known whether the same backup was restored before into a mount that is reset without being asked. */
-  whyRepeatUnknown: z.string().optional(),
   allowsLostWrites: z.boolean(),
   /** Whether the token may list the requests that run. */
   seesRequests: z.boolean().optional(),

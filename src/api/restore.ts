@@ -18,10 +18,7 @@ const PARTIAL_NAMES_CLUSTER = '(has(self.partial) && has(self.partial.cluster))'
 const partialSchema = withRules(
   z.object({
     cluster: nonEmptyText('The same as spec.cluster, which is the usual place for the name.').max(253).optional(),
-    only: paths(
-      'Paths of engines, auth methods, namespaces or policies, or identity. ' +
-        'A mount that still exists is reset, unless this backup was restored into it before.',
-    ),
+    only: paths('Paths of lost engines, auth methods, namespaces or policies, or identity.'),
     reset: paths('Engines and auth methods that go back to the state of the backup, and lose all changes since.'),
     onlyMissing: z.boolean().optional().describe('Restore all that the backup has and the cluster lacks.'),
     except: paths('Paths to leave out of what is missing.'),
@@ -69,7 +66,7 @@ export const restoreSpecSchema = withRules(
       .default(true)
       .describe(
         'First back up the current data to spec.backup.target of the cluster. ' +
-          'Without spec.backup, no such backup is made.',
+          'A cluster that has secrets and no spec.backup is restored only if this is false.',
       ),
     force: z
       .boolean()

@@ -61,15 +61,6 @@ export const partialSchema = z.object({
 });
 
 /**
- * The same record as a later run of that restore reads it. One that is written before a reset has `resets`, and may
- * have no `engines`. {@link partialSchema} then passes it over, since it ends no break.
- */
-export const partialRunSchema = partialSchema.partial({ engines: true }).extend({
-  /** The digest of the data that each reset would discard, by the short ID of its mount. */
-  resets: z.record(line, line).optional(),
-});
-
-/**
  * The record `accepted-<backup>.json` of an acceptance. It outlasts the setting, and the resource that had the
  * annotation.
  */
@@ -92,8 +83,8 @@ export type Started = z.output<typeof startedSchema>;
 /** The content of a record `.ended`. See {@link endedSchema}. */
 export type Ended = z.output<typeof endedSchema>;
 
-/** The content of a record `.partial`. See {@link partialRunSchema}. */
-export type PartialRecord = z.output<typeof partialRunSchema>;
+/** The content of a record `.partial`. See {@link partialSchema}. */
+export type PartialRecord = z.output<typeof partialSchema>;
 
 /** A record or mark that a listing shows. Its `content` is undefined if the object cannot be read. */
 export interface StoredRecord<Content> {

@@ -15,12 +15,11 @@ export interface Newcomer {
 
 /** Why an item cannot come back. */
 export type MergeObstacle = { readonly path: string } & (
-  | { readonly reason: 'NotInBackup' | 'NothingToLeaveOut' | 'NoMountToReset' }
+  | { readonly reason: 'NotInBackup' | 'NothingToLeaveOut' | 'NoMountToReset' | 'StillExists' }
   | { readonly reason: 'OwnSeal' | 'BeingDeleted' | 'HalfDeletedInBackup' | 'NotRestorable' | 'Expired' }
   | { readonly reason: 'Declared' | 'SettingDiffers' | 'NotCompared' | 'Cycle' }
   | { readonly reason: 'UnknownEntries'; readonly count: number }
   | { readonly reason: 'NeedsDeclared'; readonly plugin: string }
-  | { readonly reason: 'MayBeReset' | 'RestoredBefore'; readonly time: Date }
   | { readonly reason: 'InsideOf'; readonly outer: string }
   | { readonly reason: 'Taken'; readonly by: Newcomer }
   | { readonly reason: 'Moved'; readonly mounts: MergeSides<PlacedMount> }
@@ -38,22 +37,13 @@ export interface MergeChanges {
   readonly written: Map<string, Buffer>;
 }
 
-/** An earlier partial restore into one mount. */
-export interface EarlierRun {
-  readonly time: Date;
-  /** The same command gets another backup once `latest` has moved, so such a run counts too. */
-  readonly isOfOtherBackup?: boolean;
-  /** Set if it began a reset whose end is not known: the digest of the data that it would have discarded. */
-  readonly unconfirmedFrom?: string;
-}
-
 /** What a plan depends on, besides the two snapshots. */
 export interface MergeRequest {
   readonly selection: PartialSelection;
   /** Policies that have expired by then are not missing. */
   readonly now: Date;
-  /** The earlier runs for the UUID of a mount, the oldest first. */
-  readonly earlierRuns?: ((uuid: string) => readonly EarlierRun[]) | undefined;
+  /** When this backup was last restored into the mount with a UUID, if it was. */
+  readonly restoredAt?: ((uuid: string) => Date | undefined) | undefined;
 }
 
 const bare = (path: string): string => path.replace(/\/$/, '');
@@ -68,7 +58,7 @@ export class Draft {
   readonly skipped: MergeObstacle[] = [];
   /** The mounts whose rows are written. */
   readonly rows: PlacedMount[] = [];
-  /** The named mounts that still exist, and are to be reset. */
+  /** The named mounts that still exist, and are to be compared with the backup. */
   readonly existing: PlacedMount[] = [];
   readonly backAlready: BackAlready[] = [];
   /** The paths of the namespaces whose API is locked in the merged data. */
@@ -124,10 +114,14 @@ export class Draft {
     return this.#excepted.some((each) => `${each}/`.startsWith(folder));
   }
 
-  /** The earlier runs that keep a mount from being reset. None does if its reset was asked for. */
-  runsBefore({ path, row }: PlacedMount): readonly EarlierRun[] {
-    const { selection, earlierRuns } = this.#request;
-    return selection.reset?.includes(bare(path)) === true ? [] : (earlierRuns?.(row.uuid) ?? []);
+  /** Whether a mount is named to be reset. */
+  mayReset({ path }: PlacedMount): boolean {
+    return this.#request.selection.reset?.includes(bare(path)) === true;
+  }
+
+  /** When this backup was last restored into a mount, if it was. */
+  restoredAt({ row }: PlacedMount): Date | undefined {
+    return this.#request.restoredAt?.(row.uuid);
   }
 
   /** Adds a line to the plan. */

@@ -33,13 +33,11 @@ export function planMount(draft: Draft, mount: PlacedMount, around: PlacedNamesp
   else if (draft.isNamed(path)) planExisting(draft, mount);
 }
 
-/** Plans a named mount that still exists. Repeating a restore must not discard what was written since. */
+/** Plans a named mount that still exists. Repeating a restore is no error, although clients have written since. */
 function planExisting(draft: Draft, mount: PlacedMount): void {
-  const restored = draft
-    .runsBefore(mount)
-    .findLast(({ unconfirmedFrom, isOfOtherBackup }) => unconfirmedFrom === undefined && !isOfOtherBackup);
+  const restored = draft.mayReset(mount) ? undefined : draft.restoredAt(mount);
   if (restored === undefined) draft.existing.push(mount);
-  else draft.backAlready.push({ path: mount.path, time: restored.time.toISOString() });
+  else draft.backAlready.push({ path: mount.path, time: restored.toISOString() });
 }
 
 /** The mounts and namespaces at, above or below a path. A server does not start with two such rows. */

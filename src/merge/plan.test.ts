@@ -165,19 +165,19 @@ describe('a mount that still exists', () => {
     const [backup, live] = changed('kv', { same: 1, other: 1, gone: 1 }, { same: 1, other: 2, a: 1, z: 1 });
     expect((await mergeOf(backup, live)).items).toEqual([]);
     expect((await mergeOf(backup, backup, { only: ['it'] })).items).toEqual([]);
-    const merge = await mergeOf(backup, live, { only: ['it'] });
+    const merge = await mergeOf(backup, live, { reset: ['it'] });
     expect(merge.items).toMatchObject([{ putBack: { disappearing: 2, changed: 1, returning: 1 } }]);
     expect((await merge.result()).paths()).toEqual(backup.paths());
   });
 
   test('is left alone once this backup was restored into it, unless it is to be reset', async () => {
     const sides = changed('kv', { a: 1 }, { a: 1, later: 1 });
-    const earlierRuns = () => [{ time: new Date(0) }];
-    expect(await mergeOf(...sides, { only: ['it'], earlierRuns })).toMatchObject({
+    const restoredAt = () => new Date(0);
+    expect(await mergeOf(...sides, { only: ['it'], restoredAt })).toMatchObject({
       items: [],
       backAlready: [{ path: 'it/', time: '1970-01-01T00:00:00.000Z' }],
     });
-    expect((await mergeOf(...sides, { reset: ['it'], earlierRuns })).items).toMatchObject([{ putBack: {} }]);
+    expect((await mergeOf(...sides, { reset: ['it'], restoredAt })).items).toMatchObject([{ putBack: {} }]);
     const { obstacles } = await mergeOf(...sides, { reset: ['sys/policies/acl/default', 'typo'] });
     expect(obstacles).toMatchObject([{ reason: 'NotInBackup' }, { reason: 'NoMountToReset' }]);
   });
@@ -191,32 +191,22 @@ describe('a mount that still exists', () => {
       const live = root.storage.clone();
       root.kv1('lost/');
       for (const { uuid } of [it, back]) live.put(`logical/${uuid}/later`, '{}');
-      const earlierRuns = () => [{ time: new Date(0) }];
-      const merge = await mergeOf(root.storage, live, { ...selection, reset: ['it'], earlierRuns });
+      const restoredAt = () => new Date(0);
+      const merge = await mergeOf(root.storage, live, { ...selection, reset: ['it'], restoredAt });
       expect([pathsOf(merge), merge.obstacles]).toEqual([['it/', 'lost/'], []]);
       const later = (await merge.result()).paths().filter((key) => key.endsWith('/later'));
       expect(later).toEqual([`logical/${back.uuid}/later`]);
     },
   );
 
-  test('is not reset unasked once another backup was restored into it', async () => {
+  test('is never reset by --only, whatever an earlier run has done', async () => {
     const sides = changed('kv', { a: 1 }, { a: 1, later: 1 });
-    const earlierRuns = () => [{ time: new Date(0), isOfOtherBackup: true }];
-    expect(await mergeOf(...sides, { only: ['it'], earlierRuns })).toMatchObject({
-      obstacles: [{ path: 'it/', reason: 'RestoredBefore' }],
+    expect(await mergeOf(...sides, { only: ['it'] })).toMatchObject({
+      obstacles: [{ path: 'it/', reason: 'StillExists' }],
       backAlready: [],
     });
-    expect((await mergeOf(...sides, { reset: ['it'], earlierRuns })).obstacles).toEqual([]);
-    expect((await mergeOf(sides[0], sides[0], { only: ['it'], earlierRuns })).obstacles).toEqual([]);
-  });
-
-  test('is reset after a run without a result only if it still has the data from before that run', async () => {
-    const sides = changed('kv', { a: 1 }, { a: 2 });
-    const { digest = '' } = (await mergeOf(...sides, { only: ['it'] })).items[0]?.putBack ?? {};
-    const after = (unconfirmedFrom: string) =>
-      mergeOf(...sides, { only: ['it'], earlierRuns: () => [{ time: new Date(0), unconfirmedFrom }] });
-    expect((await after(digest)).obstacles).toEqual([]);
-    expect((await after('other')).obstacles).toMatchObject([{ path: 'it/', reason: 'MayBeReset' }]);
+    expect((await mergeOf(...sides, { reset: ['it'] })).obstacles).toEqual([]);
+    expect((await mergeOf(sides[0], sides[0], { only: ['it'] })).obstacles).toEqual([]);
   });
 
   test('names the passwords of other systems that it loses', async () => {
@@ -249,7 +239,7 @@ describe('a mount that still exists', () => {
     { type: 'kv', key: 'any', before: pem('a'), after: pem('b') },
   ])('$type $key with $after would lose: $lost', async ({ type, key, before, after, lost }) => {
     const sides = changed(type, before === undefined ? {} : { [key]: before }, { [key]: after });
-    const { obstacles } = await mergeOf(...sides, { only: ['it'] });
+    const { obstacles } = await mergeOf(...sides, { reset: ['it'] });
     expect(obstacles).toEqual(lost ? [{ path: 'it/', reason: 'Irreplaceable', what: lost, entries: [key] }] : []);
   });
 });

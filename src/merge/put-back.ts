@@ -10,7 +10,7 @@ import { partOf } from './parts.ts';
 import { itemOfMount, lastingParts, takeMount } from './plan-mounts.ts';
 import { type MergeSources, surveyedSnapshot } from './sources.ts';
 
-/** Plans those that differ, and refuses one that would lose a private key or a revocation. */
+/** Plans those that differ. It refuses one that is not named to be reset, or would lose a key or a revocation. */
 export async function planPutBack(draft: Draft, sources: MergeSources): Promise<void> {
   const comparisons = draft.existing.map((mount) => new MountComparison(draft, mount));
   const byPart = new Map(comparisons.flatMap((each) => lastingParts(each.mount).map((part) => [part, each] as const)));
@@ -65,18 +65,13 @@ class MountComparison {
     const twin = draft.sides.live.mounts.get(mount.row.uuid);
     const hasOtherTuning = !isSameJson(mount.row, twin?.row);
     if (!hasOtherTuning && Object.values(this.#counts).every((count) => count === 0)) return;
-    for (const what of ['key', 'revocation'] as const) {
-      const entries = this.#lost[what];
-      if (entries.length > 0) draft.obstacles.push({ path: mount.path, reason: 'Irreplaceable', what, entries });
-    }
+    const irreplaceable = (['key', 'revocation'] as const).filter((what) => this.#lost[what].length > 0);
+    for (const what of irreplaceable)
+      draft.obstacles.push({ path: mount.path, reason: 'Irreplaceable', what, entries: this.#lost[what] });
+    if (irreplaceable.length === 0 && !draft.mayReset(mount))
+      draft.obstacles.push({ path: mount.path, reason: 'StillExists' });
     takeMount(draft, mount);
     const digest = this.#digest.update(JSON.stringify(twin?.row)).digest('hex').slice(0, 16);
-    // If the data is still what such a run would have discarded, that run has not been applied.
-    const earlier = draft.runsBefore(mount).findLast(({ unconfirmedFrom }) => unconfirmedFrom !== digest);
-    if (earlier) {
-      const reason = earlier.unconfirmedFrom === undefined ? 'RestoredBefore' : 'MayBeReset';
-      draft.obstacles.push({ path: mount.path, reason, time: earlier.time });
-    }
     const putBack = {
       ...this.#counts,
       hasOtherTuning,

@@ -89,6 +89,8 @@ export function restoreBackupJob(
 export function restoreJob(ctx: RestoreContext, key: string, login: Login, skipsSignature = false): KubeManifest<Job> {
   const force = ctx.wanted.force || skipsSignature ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
+  // Otherwise the executor replaces only the data of a new cluster.
+  const needsNoBackup = ctx.restore.status?.snapshot !== undefined || !ctx.wanted.preRestoreSnapshot;
   const spec = executorJob(
     {
       ...sourceOf(ctx, login),
@@ -99,6 +101,7 @@ export function restoreJob(ctx: RestoreContext, key: string, login: Login, skips
     'restore',
     keyArgument(key),
     ...asOfFlags(ctx.wanted.source),
+    ...(needsNoBackup ? ['--skip-backup'] : []),
     ...force,
     ...options,
   );

@@ -9,7 +9,7 @@ export interface LiveSnapshotInput {
   /** Gives the credentials, which need `read` on the path of snapshots. */
   readonly credentials: () => Credentials;
   readonly limits: SnapshotLimits;
-  readonly log?: (line: string) => void;
+  readonly log?: ((line: string) => void) | undefined;
 }
 
 /**

@@ -11,6 +11,7 @@ import { warning } from '../../base/words.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, AS_LATEST_BEFORE, CLUSTER_UID, OpenBaoRestores } from '../../model/restores.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import type { KeyHandOver } from '../jobs/hand-over-keys.ts';
@@ -127,7 +128,7 @@ function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Questi
  */
 export async function createRestore(
   { client }: Pick<Access, 'client'>,
-  { metadata }: Stored<OpenBaoCluster>,
+  cluster: Stored<OpenBaoCluster>,
   { source, asLatest }: ChosenBackup,
   {
     tokenSecret,
@@ -136,7 +137,7 @@ export async function createRestore(
     signal,
   }: RestoreLogin & { readonly partial?: PartialSpec; readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
-  const { name, namespace, uid } = metadata;
+  const { name, namespace, uid } = cluster.metadata;
   const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
   if (present?.metadata.uid !== uid) {
     throw new Failure('config', `the cluster ${name} was deleted or replaced in the meantime`, {
@@ -162,6 +163,8 @@ export async function createRestore(
       source,
       ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }),
       ...(force && { force }),
+      // The user has agreed to a plan that says that there is no undo.
+      ...(shownSpecOf(cluster).backup === undefined && { preRestoreSnapshot: false }),
     },
   };
   // A field that the API server dropped in silence could select another backup, or all data.

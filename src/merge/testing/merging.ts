@@ -31,7 +31,7 @@ export interface TestMerge extends MergePlan {
 export async function mergeOf(
   backup: Storage,
   live: Storage,
-  { earlierRuns, ...selection }: Partial<PartialSelection> & Pick<MergeRequest, 'earlierRuns'> = { onlyMissing: true },
+  { restoredAt, ...selection }: Partial<PartialSelection> & Pick<MergeRequest, 'restoredAt'> = { onlyMissing: true },
   split = (snapshot: Buffer): Buffer[] => [snapshot],
 ): Promise<TestMerge> {
   const open = async (storage: Storage, level: number) => {
@@ -47,7 +47,7 @@ export async function mergeOf(
   const sides = { backup: old.side, live: fresh.side } as const;
   const sources = { backup: old.chunks, live: fresh.chunks } as const;
   const wanted = { only: [], except: [], onlyMissing: false, ...selection };
-  const plan = await planMerge(sides, { selection: wanted, earlierRuns, now: new Date('2027-01-01') }, sources);
+  const plan = await planMerge(sides, { selection: wanted, restoredAt, now: new Date('2027-01-01') }, sources);
   const snapshot = (): MergedSnapshot => mergeSnapshots(plan, sources, { sealKey: live.sealKey });
   return { ...plan, snapshot, result: () => Storage.open(snapshot().chunks(), live.sealKey) };
 }

@@ -10,8 +10,7 @@ export const PARTIAL_FLAGS = [
   {
     flags: '--only <path>',
     description:
-      'restore only this engine, auth/METHOD, namespace, sys/policies/acl/NAME or identity; ' +
-      'a mount that still exists is reset, but only once; can be repeated',
+      'restore only this lost engine, auth/METHOD, namespace, sys/policies/acl/NAME or identity; can be repeated',
     isRepeatable: true,
   },
   {

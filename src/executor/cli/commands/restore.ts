@@ -13,6 +13,7 @@ import { clusterAccess } from '../../config/server.ts';
 import { loginCredentials } from '../../config/server-login.ts';
 import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
+import { logInOnce } from '../../operations/restore/leader-session.ts';
 import { identifyLeader, planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
 import { requireTestServers } from '../../operations/restore/test-servers.ts';
 import { isTokenValid } from '../../operations/restore/token.ts';
@@ -35,7 +36,7 @@ import { obtainConsent } from '../restore/consent.ts';
 import { offerFittingBackup } from '../restore/fitting-backup.ts';
 import { followUpLines, reportFollowUp, withFollowUp } from '../restore/follow-up.ts';
 import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
-import { backUpCurrentData } from '../restore/pre-restore.ts';
+import { backUpUnlessEmpty } from '../restore/pre-restore.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
 import { requireSigned, tryKeys } from '../restore/try-keys.ts';
@@ -50,8 +51,8 @@ export const restoreCommand: Command = {
   summary: 'restore a backup into a cluster: all, or only what was lost',
   details:
     'The backup is verified before any of it is sent. ' +
-    'On a terminal the command shows what is lost, asks, and backs up the ' +
-    'current data first. Give the addresses of all servers: it waits for each member, ' +
+    'The current data is backed up first, and on a terminal the command asks. ' +
+    'Give the addresses of all servers: it waits for each member, ' +
     'and names the standbys that you have to restart. ' +
     'Afterwards tokens, policies and keys are those of the backup. ' +
     'With --unseal-keys-file or --seal-file, nothing is sent unless those open it.',
@@ -87,8 +88,8 @@ export const restoreCommand: Command = {
         'verify backup, server and login, show the plan, and change nothing; with keys, ' +
         'also name the secrets that would change',
     },
-    { flags: '--yes', description: 'do not ask on a terminal' },
-    { flags: '--skip-backup', description: 'on a terminal, do not back up the current data first' },
+    { flags: '--yes', description: 'do not ask, even if no backup can be made' },
+    { flags: '--skip-backup', description: 'do not back up the current data' },
     {
       flags: '--force',
       description:
@@ -132,13 +133,16 @@ export const restoreCommand: Command = {
       const facts = await readBackupFacts(source, backup, signal);
       const restore = {
         cluster,
-        credentials,
+        // Nobody can give a new secret ID here, and this one may be good for a single login.
+        credentials:
+          kind === 'approle' && !process.stdin.isTTY
+            ? await logInOnce({ cluster, credentials, signal }, resources)
+            : credentials,
         repository,
         backup,
         facts,
         ...(await readSideAndKeys(facts, repository, signal)),
         limits: snapshotLimits(settings),
-        logsInOnce: kind === 'approle' && options.dryRun !== true && !process.stdin.isTTY,
         force,
         timeoutFor,
         log,
@@ -170,7 +174,7 @@ export const restoreCommand: Command = {
   },
 };
 
-/** Shows the plan, asks on a terminal, and restores. */
+/** Shows the plan, asks on a terminal, backs up, and restores. */
 async function replace(
   input: CommandInput,
   prepared: Prepared,
@@ -179,10 +183,10 @@ async function replace(
   const { log, now } = input;
   const { restore, plan, trial } = prepared;
   const isShown = process.stdin.isTTY;
-  if (isShown) await requirePermission(restore, plan);
+  if (isShown || input.options.skipBackup !== true) await requirePermission(restore, plan);
   const summary = isShown ? [words`\n${planText(input, prepared)}`, PREVIEW_HINT] : logLines(input, prepared);
   for (const line of [...summary, ...warningsOf(plan, restore)]) log(line);
-  const preRestoreBackup = isShown ? await askAndBackUp(input, restore, destination) : undefined;
+  const preRestoreBackup = await askAndBackUp(input, prepared, destination);
   const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, plan, restore.cluster.addresses);
   const tracking = { ...stated, repository: stated.isTest ? undefined : destination, now, undo };
   const steps = reportFollowUp(input, plan.followUp);
@@ -255,14 +259,16 @@ function statedBy({
 
 function askAndBackUp(
   input: CommandInput,
-  restore: RestoreInput,
+  { restore, plan }: Prepared,
   destination: Repository | undefined,
 ): Promise<string | undefined> {
   const { options, log, signal } = input;
+  const hasAgreed = options.yes === true;
   const ask = (question: Question): Promise<void> => confirm(question, process, signal);
   return obtainConsent({
-    ask: options.yes === true ? undefined : ask,
-    backUp: options.skipBackup === true ? undefined : () => backUpCurrentData(input, restore, destination),
+    ask: process.stdin.isTTY && !hasAgreed ? ask : undefined,
+    hasAgreed,
+    backUp: options.skipBackup === true ? undefined : () => backUpUnlessEmpty(input, restore, plan, destination),
     log,
     signal,
   });

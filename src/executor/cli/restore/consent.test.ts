@@ -3,8 +3,12 @@ import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
 import type { Question } from '../../../base/prompt.ts';
 import { obtainConsent } from './consent.ts';
 
-/** The steps that happen, and the result. Without `typed`, it is as with `--yes`. */
-async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): Promise<string[]> {
+/** The steps that happen, and the result. Without `typed`, nobody is asked. */
+async function stepsOf(
+  typed: string[] | undefined,
+  backupFails?: FailureCode,
+  hasAgreed = typed === undefined,
+): Promise<string[]> {
   const steps: string[] = [];
   const ask = ({ expected, otherwise }: Question): Promise<void> => {
     steps.push('ask');
@@ -12,6 +16,7 @@ async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): 
   };
   const result = await obtainConsent({
     ask: typed && ask,
+    hasAgreed,
     backUp: () => {
       steps.push('back up');
       return backupFails ? Promise.reject(new Failure(backupFails, 'no')) : Promise.resolve('key');
@@ -42,10 +47,18 @@ test('--yes continues without a backup that is not allowed, but not without one 
   expect(await stepsOf(undefined, 'config')).toEqual(['back up', 'config']);
 });
 
+test('without a terminal and --yes, nothing is restored without that backup', async () => {
+  expect(await stepsOf(undefined, undefined, false)).toEqual(['back up', 'key']);
+  for (const code of ['server-forbidden', 'store-forbidden', 'store-failed', 'config'] as const)
+    expect(await stepsOf(undefined, code, false)).toEqual(['back up', code]);
+});
+
 test('the fix of a failed backup comes before the advice to skip it', async () => {
   const backUp = () => Promise.reject(new Failure('config', 'no cluster', { hint: 'Set --cluster.' }));
   const { signal } = new AbortController();
-  await expect(obtainConsent({ ask: undefined, backUp, log: () => undefined, signal })).rejects.toMatchObject({
-    hint: 'Set --cluster. To restore without that backup, add --skip-backup.',
+  await expect(
+    obtainConsent({ ask: undefined, hasAgreed: true, backUp, log: () => undefined, signal }),
+  ).rejects.toMatchObject({
+    hint: expect.stringMatching(/^Set --cluster. To restore without that backup, /),
   });
 });

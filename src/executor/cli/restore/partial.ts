@@ -86,13 +86,10 @@ async function askAndBackUp(run: PlannedRun, destination: Repository | undefined
   const question = { prompt: 'Type "restore" to restore this', expected: 'restore', otherwise: UNCHANGED };
   if (process.stdin.isTTY && options.yes !== true) await confirm(question, process, signal);
   if (options.preRestoreBackup !== undefined) return options.preRestoreBackup;
-  log('backing up the current data');
-  const key = await backUpCurrentData(run.input, run.restore, destination).catch((error: unknown) => {
+  return backUpCurrentData(run.input, run.restore, destination).catch((error: unknown) => {
     const failure = causeOfEnd(error, signal);
     throw failure.with({ message: words`${UNCHANGED}: the current data could not be backed up: ${failure.words}` });
   });
-  log(`the current data is in ${key}`);
-  return key;
 }
 
 function planText({ input, restore, prepared: { plan, target, backup, absentees } }: PlannedRun): Words {

@@ -1,5 +1,4 @@
 /** The plan of a restore, as a terminal, a log and a dry run show it. */
-import process from 'node:process';
 import { describeKeyChanges } from '../../../api/key-changes.ts';
 import { toleratedWarning } from '../../../archive/archive.ts';
 import { joinWords, note, warning, type Words } from '../../../base/words.ts';
@@ -58,9 +57,7 @@ export function warningsOf(plan: RestorePlan, { cluster }: RestoreInput): Words[
 function undoOf({ options, settings }: CommandInput): string {
   if (options.skipBackup === true) return 'not possible: --skip-backup is given';
   if (!hasStore(settings)) return 'not possible: there is no --bucket for a backup of the current data';
-  return process.stdin.isTTY
-    ? 'the current data is backed up first, if login and store allow it'
-    : 'not possible: without a terminal the current data is not backed up first';
+  return 'the current data is backed up first';
 }
 
 /** `--dry-run`. Its preview comes before the plan, so that one snapshot of the live data serves both. */

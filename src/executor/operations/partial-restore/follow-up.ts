@@ -16,14 +16,12 @@ import type { EarlierRuns } from './earlier-runs.ts';
 /** What follows a plan or, if it has no items, what has followed the earlier runs of this backup. */
 export function findPartialFollowUp(
   { sides, items }: MergePlan,
-  { earlierRuns }: EarlierRuns,
+  { restoredAt }: EarlierRuns,
   servers: ServerHealth,
 ): FollowUp {
   const { backup, live } = sides;
   const isRestored = (uuid: string): boolean =>
-    items.length > 0
-      ? items.some(({ id }) => id === uuid)
-      : earlierRuns?.(uuid).some((run) => !run.isOfOtherBackup) === true;
+    items.length > 0 ? items.some(({ id }) => id === uuid) : restoredAt?.(uuid) !== undefined;
   const children = live.namespaces.flatMap((namespace) => namespace.children);
   return {
     program: cliOf(servers.product),

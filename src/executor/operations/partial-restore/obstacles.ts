@@ -4,7 +4,6 @@ import { cliOf } from '../../../api/product.ts';
 import { Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { printable } from '../../../base/layout.ts';
-import { formatTime } from '../../../base/units.ts';
 import { joinWords } from '../../../base/words.ts';
 import type { MergeObstacle, Newcomer } from '../../../merge/draft.ts';
 import type { MergeSides, PlacedMount } from '../../../merge/inventory.ts';
@@ -31,6 +30,10 @@ const PLAIN = {
   NoMountToReset: [
     '--reset takes only a secrets engine or an auth method',
     'Name it with --only, which brings back what is missing of it.',
+  ],
+  StillExists: [
+    'it is not lost, and has changed since the backup',
+    'To discard those changes, name it with --reset (spec.partial.reset). To get single items back, use recover.',
   ],
   OwnSeal: ['the namespace has a seal of its own, and cannot be read', LEAVE_OUT],
   BeingDeleted: ['it is being deleted or moved', `Wait for that, or finish it if it is stuck. ${LEAVE_OUT}`],
@@ -66,10 +69,6 @@ function problemOf(obstacle: MergeObstacle): string {
       return `it comes back only as a part of ${obstacle.outer}`;
     case 'Moved':
       return `it is not lost, but was moved to ${obstacle.mounts.live.path}`;
-    case 'MayBeReset':
-      return `a run at ${formatTime(obstacle.time)} has no result, and may have reset it. It has changed since`;
-    case 'RestoredBefore':
-      return `another backup was restored into it at ${formatTime(obstacle.time)}, and --only restores a mount once`;
     case 'Irreplaceable':
       return `it has ${LOST[obstacle.what]} that the backup lacks, stored as ${firstNames(obstacle.entries, 5)}`;
     case 'UnknownEntries':
@@ -130,8 +129,6 @@ type Fix = readonly [sentence: string, command?: string];
 function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fix {
   if (obstacle.reason === 'Taken') return moveAside(obstacle.by, sides, program);
   if (obstacle.reason === 'Moved') return moveBack(obstacle.mounts, program);
-  if (obstacle.reason === 'MayBeReset' || obstacle.reason === 'RestoredBefore')
-    return ['Check its data. To discard all its changes since the backup in any case, name it with --reset.'];
   if (obstacle.reason === 'InsideOf') return [''];
   if (obstacle.reason === 'Irreplaceable') return [KEEPS_IRREPLACEABLE[obstacle.what]];
   if (obstacle.reason === 'NeedsDeclared')

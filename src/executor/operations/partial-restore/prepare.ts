@@ -85,7 +85,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const { items } = merge;
   const followUp = findPartialFollowUp(merge, earlier, servers);
   const plan: PartialPlan = {
-    ...planOf(input, planned, earlier),
+    ...planOf(input, planned),
     newer: findNewerBackups(earlier.catalogue, backup.inventory, items),
     sideEffects: await findRevivedEnforcements(session, servers, fresh.inventory, signal),
     seesRequests,
@@ -112,11 +112,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
 }
 
 /** What the two snapshots and the records say of a plan. */
-function planOf(
-  input: PartialInput,
-  { id, merge, merged, lostReferences }: PlannedMerge,
-  earlier: EarlierRuns,
-): PartialPlan {
+function planOf(input: PartialInput, { id, merge, merged, lostReferences }: PlannedMerge): PartialPlan {
   const { items, backAlready } = merge;
   const { stillMissing, skipped } = findLeftBehind(merge, merged, { selection: input.selection, now: input.now() });
   return {
@@ -126,8 +122,6 @@ function planOf(
     skipped: skipped.map(describeSkipped),
     lostReferences,
     backAlready,
-    whyRepeatUnknown:
-      input.selection.only.length > 0 && items.some(({ putBack }) => putBack) ? earlier.whyUnknown : undefined,
     allowsLostWrites: input.allowsLostWrites,
     hasAuditDevice: merged.hasAuditDevice,
   };
@@ -147,7 +141,7 @@ export async function mergeWith(
   const sources = { backup: backup.chunks, live: fresh.chunks };
   requireOwnBackup(input, sides.backup.root.storage.clusterId(), sides.live.root.storage.clusterId());
   const counted = () => countedChunks(backup.chunks(), input.progress, backup.survey.archive.bytes);
-  const request = { selection: input.selection, now: input.now(), earlierRuns: earlier.earlierRuns };
+  const request = { selection: input.selection, now: input.now(), restoredAt: earlier.restoredAt };
   const merge = await planMerge(sides, request, { ...sources, backup: counted });
   if (merge.obstacles.length > 0) throw refuseObstacles(merge, input.wayReader);
   // A write to a mount that is put back is lost even if it comes before the last snapshot.

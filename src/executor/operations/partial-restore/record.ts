@@ -25,16 +25,15 @@ export async function recordPartial(
   prepared: PreparedPartial,
   appliedAt?: Date,
 ): Promise<string | undefined> {
-  const content: Pick<PartialRecord, 'engines' | 'resets'> =
-    appliedAt === undefined ? intentOf(prepared) : { engines: idsOf(prepared.engines) };
-  if (destination === undefined || (content.engines ?? content.resets) === undefined) return undefined;
+  const engines = prepared.engines.filter(({ isGone }) => isGone || appliedAt !== undefined);
+  if (destination === undefined || (appliedAt === undefined && engines.length === 0)) return undefined;
   const record: PartialRecord = {
     restored: backup.key,
     sha256: prepared.backup.survey.archive.sha256,
     time: appliedAt ?? now(),
     servers: cluster.addresses.map(withoutPassword),
     raftAddress: prepared.target.raftAddress,
-    ...content,
+    engines: engines.map(({ uuid }) => shortEngineId(uuid)),
   };
   const key = partialKey(destination.prefix, record.time, randomBytes(4).toString('hex'));
   try {
@@ -46,22 +45,9 @@ export async function recordPartial(
   }
 }
 
-const WITHOUT_RECORD =
-  'Do not repeat it with --only, which would reset the mounts. ' +
-  'An alarm about this loss may stay until you accept the next backup.';
+const WITHOUT_RECORD = 'An alarm about this loss may stay until you accept the next backup.';
 
 /** Removes the first record of a run that has surely changed nothing, so that it can be repeated. Never rejects. */
 export async function withdrawRecord({ destination }: PartialInput, key: string | undefined): Promise<void> {
   if (key !== undefined) await destination?.remove(key, AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch(() => undefined);
-}
-
-const idsOf = (engines: PreparedPartial['engines']): string[] => engines.map(({ uuid }) => shortEngineId(uuid));
-
-function intentOf({ engines, plan }: PreparedPartial): Pick<PartialRecord, 'engines' | 'resets'> {
-  const gone = idsOf(engines.filter(({ isGone }) => isGone));
-  const resets = plan.items.flatMap(({ id = '', putBack }) => (putBack ? [[shortEngineId(id), putBack.digest]] : []));
-  return {
-    ...(gone.length > 0 && { engines: gone }),
-    ...(resets.length > 0 && { resets: Object.fromEntries(resets) as Record<string, string> }),
-  };
 }

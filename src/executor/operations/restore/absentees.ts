@@ -10,9 +10,8 @@ import type { LiveKeysInput } from './live-keys.ts';
  * is left for the restore to report.
  */
 export function readAbsentees(input: LiveKeysInput, leader: OpenBaoNode): Promise<Absentees> {
-  const { cluster, credentials, logsInOnce, signal } = input;
+  const { cluster, credentials, signal } = input;
   const members: Parameters<typeof findAbsentees>[2] = async () => {
-    if (logsInOnce) return undefined;
     const read = withLogin(leader, credentials(), signal, (token) => readAutopilotMembers(leader, token, signal));
     return (await read.catch(() => signal.throwIfAborted()))?.result;
   };

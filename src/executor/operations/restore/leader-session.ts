@@ -22,6 +22,15 @@ export async function openLeaderSession(input: SessionInput): Promise<LeaderSess
   return { leader, token, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
+/** Logs in, and returns credentials with which all later steps share that token until `resources` are disposed. */
+export async function logInOnce(
+  input: SessionInput,
+  resources: AsyncDisposableStack,
+): Promise<SessionInput['credentials']> {
+  const { token } = resources.use(await openLeaderSession(input));
+  return () => ({ kind: 'token', token });
+}
+
 /** Finds the active server. Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
 export function findLeaderWithRetries({
   cluster,

@@ -7,13 +7,12 @@ import { type LiveKeysInput, readLiveKeys } from './live-keys.ts';
 afterEach(() => void jest.restoreAllMocks());
 
 /** What the plan of a restore says about live keys that were not read. */
-async function planAbout({ logsInOnce }: Pick<LiveKeysInput, 'logsInOnce'>): Promise<string[]> {
+async function planAbout(): Promise<string[]> {
   await using server = await ReplayServer.start(() => ({ body: {} }));
   const input: LiveKeysInput = {
     cluster: { addresses: [server.address], timeout: 5_000 },
     credentials: () => ({ kind: 'token', token: 's.token' }),
     limits: DEFAULT_SNAPSHOT_LIMITS,
-    logsInOnce,
     facts: { bytes: 0 },
     signal: new AbortController().signal,
   };
@@ -22,15 +21,9 @@ async function planAbout({ logsInOnce }: Pick<LiveKeysInput, 'logsInOnce'>): Pro
   return describeKeyChanges({ changes: [], notCompared });
 }
 
-test('a restore that may log in only once says why it has not compared the keys', async () => {
-  expect(await planAbout({ logsInOnce: true })).toEqual([
-    'The live keys were not compared: that takes a second login, which an AppRole may not allow.',
-  ]);
-});
-
 test('a restore continues without the live keys if no snapshot comes in time', async () => {
   jest.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort());
-  expect(await planAbout({ logsInOnce: false })).toEqual([
+  expect(await planAbout()).toEqual([
     expect.stringMatching(/^The live keys were not compared: the server sent no snapshot within /),
   ]);
 });

@@ -17,10 +17,6 @@ const TIMEOUT_MS = 60_000;
 
 /** What reading the live keys needs. */
 export interface LiveKeysInput extends LiveSnapshotInput {
-  /**
-   * Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login.
-   */
-  readonly logsInOnce: boolean;
   /** The size of the backup. The live data is probably of that size too. */
   readonly facts: Pick<BackupFacts, 'bytes'>;
   /** The keys of the live data, if a preview has already read them. */
@@ -38,7 +34,6 @@ export async function readLiveKeys(
 ): Promise<{ readonly entries?: CoreEntries } & Pick<KeyChanges, 'notCompared'>> {
   if (areOfDifferentClusters(sides)) return {};
   if (input.liveKeys !== undefined) return { entries: input.liveKeys };
-  if (input.logsInOnce) return { notCompared: 'that takes a second login, which an AppRole may not allow' };
   const timeoutMs = TIMEOUT_MS + Math.floor(usualDataMs(input.facts.bytes));
   const deadline = AbortSignal.timeout(timeoutMs);
   try {

@@ -33,7 +33,6 @@ async function restoreInto(
     force,
     stored: new Map(),
     limits: DEFAULT_SNAPSHOT_LIMITS,
-    logsInOnce: false,
     timeoutFor: () => 0,
     log: () => undefined,
     progress: () => undefined,

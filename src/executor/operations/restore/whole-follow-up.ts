@@ -24,7 +24,6 @@ export async function findWholeFollowUp(
 }
 
 async function askForNamespaces(input: LiveKeysInput): Promise<FollowUp['sealableNamespaces']> {
-  if (input.logsInOnce) return 'Unnamed';
   try {
     await using session = await openLeaderSession(input);
     return await readUnsealedNamespaces(session.leader, session.token, input.signal);

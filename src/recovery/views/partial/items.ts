@@ -42,9 +42,8 @@ function detailsOf(item: PartialItem, aliases: PartialItems): string[] {
 }
 
 /** The mounts that lose their changes. */
-export function describeResets({ items, whyRepeatUnknown: why }: PartialPlan): string[] {
-  const unchecked = `NOT checked whether an earlier run has restored this backup already: ${why ?? ''}.`;
-  return [...items.flatMap(describePutBack), ...(why === undefined ? [] : [unchecked])];
+export function describeResets({ items }: PartialPlan): string[] {
+  return items.flatMap(describePutBack);
 }
 
 function describePutBack({ path, putBack }: PartialItem): string[] {
