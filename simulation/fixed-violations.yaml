@@ -486,7 +486,14 @@
     site: kubernetes
     seed: 107
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: true,
+      }
     steps:
       - { do: limitRights, without: [list, read, delete] }
       - { do: nights, count: 1 }
@@ -497,7 +504,14 @@
     site: servers
     seed: 1
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: true }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
     steps:
       - { do: backUp }
       - { do: backUp }
@@ -630,7 +644,14 @@
     site: servers
     seed: 205
     setup:
-      { members: 3, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+      {
+        members: 3,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
     steps:
       - { do: timersTogether, latencies: [18, 34] }
       - { do: write, engine: apps, count: 1 }
@@ -668,7 +689,14 @@
     site: servers
     seed: 161
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
     steps:
       - { do: backUp }
       - { do: changeOrigin, onWorkstation: old }
@@ -909,7 +937,7 @@
       - { do: backUp }
       - { do: cloneBacksUp }
       - { do: backUp }
-      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: setRetention, retention: { maxCount: 1, monthly: 12 } }
       - { do: write, engine: apps, count: 3 }
       - { do: repairStore }
       - { do: copy, diesAfter: 2 }
@@ -985,7 +1013,7 @@
       - { do: write, engine: apps, count: 12 }
       - { do: nights, count: 3 }
       - { do: cloneBacksUp }
-      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: setRetention, retention: { maxCount: 1, monthly: 12 } }
       - { do: moveBucket }
 
 - id: no-alarm/backup-failure-url
@@ -999,7 +1027,7 @@
       - { do: timersTogether, latencies: [1, 5, 32, 7] }
       - { do: setRetention, retention: { maxCount: 1, minAgeDays: 2 } }
       - { do: backUp }
-      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: setRetention, retention: { maxCount: 1, monthly: 12 } }
       - { do: timersTogether, latencies: [22, 35] }
 
 - id: latest/unlisted-backup
@@ -1008,7 +1036,14 @@
     site: kubernetes
     seed: 546009646
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
     steps:
       - { do: backUp }
       - { do: listingEndsEarly }
@@ -1146,7 +1181,14 @@
     site: kubernetes
     seed: 391
     setup:
-      { members: 3, retention: { monthly: 12 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: true }
+      {
+        members: 3,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: true,
+      }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
       - { do: createAgain }
@@ -1193,7 +1235,14 @@
     site: kubernetes
     seed: 186
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: true,
+      }
     steps:
       - { do: loseVolume, member: 0 }
 
@@ -1203,7 +1252,14 @@
     site: kubernetes
     seed: 61
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: true }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
     steps:
       - { do: loseNamespace, keepsVolumes: false, loadsKey: later }
       - { do: changePrefix }
@@ -1251,7 +1307,7 @@
       - { do: backUp }
       - { do: followStatus, line: 1 }
       - { do: write, engine: secret, count: 1 }
-      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: setRetention, retention: { maxCount: 1, monthly: 12 } }
       - { do: storeFull }
       - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: 1 }
       - { do: followStatus, line: 2 }
@@ -1567,7 +1623,14 @@
     site: servers
     seed: 4
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
     steps:
       - { do: backUp }
       - { do: backUp }
@@ -2106,7 +2169,7 @@
       - { do: accept }
       - { do: damageSnapshot, row: 0 }
       - { do: disableEngines }
-      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: setRetention, retention: { maxCount: 1, monthly: 12 } }
 - id: green-backup/vanished-backups
   says: a backup reports success, although the snapshot of one whose clock was ahead has vanished
   history:
@@ -2173,7 +2236,14 @@
     site: servers
     seed: 988192
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -2239,10 +2309,18 @@
   history:
     site: kubernetes
     seed: 8100548
-    setup: { members: 3, retention: { monthly: 12 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: true }
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: true,
+      }
     steps:
       - { do: setRetention, retention: { maxAgeDays: 2 } }
-      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: setRetention, retention: { maxCount: 1, monthly: 12 } }
       - { do: followStatus, line: 0 }
       - { do: removeEngine, engine: secret }
       - { do: backUp }
@@ -2592,7 +2670,14 @@
     site: kubernetes
     seed: 8100341
     setup:
-      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: true }
+      {
+        members: 1,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: true,
+      }
     steps:
       - { do: write, engine: apps, count: 1 }
       - { do: retireDisks }

@@ -9,4 +9,5 @@ credentials-dir: /etc/backup-executor/offsite
 cluster: production
 origin: production-1
 max-count: 30
+min-age: 30d
 keep-monthly: 12

@@ -46,12 +46,12 @@ test('without a terminal, the current data is backed up first, and a restore tha
   await openbao().setSecret('greeting', 'backed up');
   await harness.run(['backup']);
   await openbao().setSecret('greeting', 'later');
-  const { report } = await harness.run(['restore'], { token });
+  await harness.run(['restore'], { token });
   expect(await openbao().secret('greeting')).toBe('backed up');
-  await harness.run(['restore', report.restored.preRestoreBackup], { token });
+  const [first = '', saved = ''] = await harness.snapshotKeys();
+  await harness.run(['restore', saved], { token });
   expect(await openbao().secret('greeting')).toBe('later');
 
-  const [first = ''] = await harness.snapshotKeys();
   const policy = 'path "sys/storage/raft/snapshot" { capabilities = ["update"] }';
   await openbao().write('sys/policies/acl/only-restore', { policy });
   await openbao().write('auth/token/create', { id: 'only-restore', policies: ['only-restore'] });

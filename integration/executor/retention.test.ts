@@ -98,9 +98,16 @@ describe('retention', () => {
     expect(stdout).toContain(`${first}  (kept: first of 20`);
     expect(stdout).toContain(`${second}  (kept: pinned)`);
     expect(stdout).toContain(`${last}  (latest)  (kept: newest)`);
-    const plan = await harness.run(['prune', '--dry-run', '--keep-yearly=2']);
-    expect(plan.stdout).toContain(`would delete  ${second}: is not the newest backup`);
-    expect(plan.stdout).toContain(`would keep  ${first}: is not the newest backup, but it is the first backup of 20`);
+    const plan = await harness.run(['prune', '--dry-run', '--max-count=1', '--keep-yearly=2']);
+    expect(plan.stdout).toContain(`would delete  ${second}: 1 backup is newer, and the limit is 1`);
+    expect(plan.stdout).toContain(
+      `${first}: 2 backups are newer, and the limit is 1, but it is the first backup of 20`,
+    );
+
+    const before = await harness.snapshotKeys();
+    const unlimited = await harness.run(['backup', '--keep-monthly=12']);
+    expect(unlimited.stdout + unlimited.stderr).toContain('no limit is set, so all backups are kept');
+    expect(await harness.snapshotKeys()).toEqual([...before, keyOf(unlimited.report)]);
   });
 
   test('OLD-1: verify --all continues after a damaged backup, which list then shows as unusable', async () => {

@@ -71,7 +71,7 @@ function kindOf(rule: string, { owner, env }: Launch): string {
 function brokenRule(scene: Scene, rules: Retention, deleted: Backup, left: readonly Backup[]): string | undefined {
   const { model } = scene;
   const { maxCount = 0, monthly = 0 } = rules;
-  if (Object.keys(rules).length === 0) return 'no-limit';
+  if ((rules.maxCount ?? rules.maxAgeDays) === undefined) return 'no-limit';
   // A damaged snapshot counts as long as no program can know of the damage.
   if (left.length + model.unnoticedDamage < maxCount) return 'count';
   if (model.hasWrongDates) return undefined;

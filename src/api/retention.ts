@@ -78,10 +78,7 @@ export const retentionSchema = z.object({
   ).optional(),
   keep: keepSchema
     .optional()
-    .describe(
-      'Also keep the first backup of the last periods that have one, in UTC. ' +
-        'Without maxCount and maxAge, only these and the latest are kept.',
-    ),
+    .describe('Also keep the first backup of the last periods that have one, in UTC. Only maxCount and maxAge delete.'),
   pinned: z
     .array(shaped(PIN, 'is not the key or ID of a backup: copy it from the list of backups', 1_024))
     .max(64)

@@ -87,17 +87,8 @@ export interface LimitedBackup {
 const KEPT_BEFORE_CHANGES = 3;
 
 /** Whether the settings allow any backup to be deleted. */
-export function hasLimit(limits: Limits): boolean {
-  const { maxCount = 0, maxAge = 0 } = limits;
-  return maxCount > 0 || maxAge > 0 || isCalendarOnly(limits);
-}
-
-/**
- * Whether the calendar is the only limit, so that just the newest backup and the first of each period are kept. An
- * explicit `maxCount: 0` still keeps all backups.
- */
-export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
-  return keep !== undefined && maxCount === undefined && maxAge === undefined;
+export function hasLimit({ maxCount = 0, maxAge = 0 }: Limits): boolean {
+  return maxCount > 0 || maxAge > 0;
 }
 
 /**
@@ -136,8 +127,7 @@ function assessGroup(group: readonly LimitedBackup[], lastStart: number, limits:
   return group.map((candidate) => {
     const { key } = candidate;
     const count = counts.get(candidate) ?? 0;
-    const isThinned = isCalendarOnly(limits) && !candidate.kind.startsWith('pre-');
-    const exceeds = isThinned ? 'is not the newest backup' : exceededLimit(candidate, count, limits, now);
+    const exceeds = exceededLimit(candidate, count, limits, now);
     if (count === 0) return keptAsNewest(candidate, lastStart);
     if (exceeds === undefined) return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
     const newer = newest.find((other) => displaces(other, candidate))?.key;
@@ -156,8 +146,7 @@ function exceededLimit(
   now: Date,
 ): string | undefined {
   // No count applies if only `maxAge` is set, because the user then expects every backup to reach that age.
-  const isCounted = maxCount > 0 || maxAge === 0;
-  const limit = kind.startsWith('pre-') && isCounted ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
+  const limit = kind.startsWith('pre-') && maxCount > 0 ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
   if (count >= limit && !mayBeOnlyCopy)
     return `${count} ${count === 1 ? 'backup is' : 'backups are'} newer, and the limit is ${limit}`;
   const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;

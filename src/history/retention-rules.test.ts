@@ -46,9 +46,10 @@ const keyAt = (at: number): string => MONTHS[at]?.key ?? '';
 
 describe('the calendar in keep', () => {
   test.each<[string, Limits, number[]]>([
-    ['counts only periods that have a backup', { keep: { monthly: 3 } }, [0, 2, 4, 6]],
-    ['drops the oldest period', { keep: { monthly: 2 } }, [2, 4, 6]],
-    ['lets one backup fill several periods', { keep: { yearly: 1, monthly: 3, daily: 1 } }, [0, 2, 4, 6]],
+    ['counts only periods that have a backup', { maxCount: 1, keep: { monthly: 3 } }, [0, 2, 4, 6]],
+    ['deletes nothing without a limit', { keep: { monthly: 1 } }, [0, 1, 2, 3, 4, 5, 6]],
+    ['drops the oldest period', { maxCount: 1, keep: { monthly: 2 } }, [2, 4, 6]],
+    ['lets one backup fill several periods', { maxCount: 1, keep: { yearly: 1, monthly: 3, daily: 1 } }, [0, 2, 4, 6]],
     ['adds to maxCount', { maxCount: 2, keep: { yearly: 1 } }, [0, 5, 6]],
     ['adds to maxAge', { maxAge: 1.5 * DAY_MS, keep: { yearly: 1 } }, [0, 5, 6]],
     ['leaves maxCount 0 its meaning', { maxCount: 0, keep: { yearly: 1 } }, [0, 1, 2, 3, 4, 5, 6]],
@@ -78,12 +79,12 @@ describe('the calendar in keep', () => {
 
   test('a backup from before an upgrade or restore fills no period', () => {
     const backups = made(['2026-01-01', { kind: 'pre-restore' }], '2026-01-02', '2026-01-03', '2026-01-04');
-    expect(kept(backups, { keep: { monthly: 1 } })).toEqual([0, 1, 3]);
+    expect(kept(backups, { maxCount: 1, keep: { monthly: 1 } })).toEqual([0, 1, 3]);
   });
 
   test('a period keeps its archived first backup', () => {
     const archived = [0, 1].map((at) => ({ key: keyAt(at), isMarked: false }));
-    const { delete: deleted } = plan(MONTHS.slice(2), { keep: { monthly: 3 } }, { archived });
+    const { delete: deleted } = plan(MONTHS.slice(2), { maxCount: 1, keep: { monthly: 3 } }, { archived });
     expect(deleted.map(({ key }) => key)).toEqual([1, 3, 5].map(keyAt));
   });
 
@@ -95,7 +96,7 @@ describe('the calendar in keep', () => {
 });
 
 describe('a clock that jumps by a year', () => {
-  const limits = { keep: { yearly: 2, monthly: 2 } };
+  const limits = { maxCount: 1, keep: { yearly: 2, monthly: 2 } };
 
   test('pushes out no period if it jumps ahead', () => {
     const backups = made('2025-03-01', '2026-05-01', '2026-06-01', '2027-06-02');
@@ -115,7 +116,7 @@ describe('a clock that jumps by a year', () => {
 
   test("loses no period if it is the store's, as after a move of the bucket", () => {
     const times = storedAt(MONTHS, ...MONTHS.map(() => '2027-06-11'));
-    expect(kept(MONTHS, { keep: { monthly: 3 } }, times)).toEqual([0, 2, 4, 6]);
+    expect(kept(MONTHS, { maxCount: 1, keep: { monthly: 3 } }, times)).toEqual([0, 2, 4, 6]);
   });
 });
 
@@ -131,7 +132,7 @@ test("RET-5: minAge counts by the store's clock, also for backups from before an
 test('a backup that claims an earlier time, also for its storing, takes no period from one that arrived first', () => {
   const backups = made('2026-01-01', '2026-01-10', '2026-01-20', '2026-06-10');
   const { modified: received } = storedAt(backups, '2026-06-09');
-  expect(kept(backups, { keep: { yearly: 1 } }, { received })).toEqual([0, 1, 3]);
+  expect(kept(backups, { maxCount: 1, keep: { yearly: 1 } }, { received })).toEqual([0, 1, 3]);
 });
 
 test('a restored backup stays until the next backup', () => {
@@ -180,7 +181,7 @@ describe('a pin', () => {
 });
 
 describe('in a thinned history', () => {
-  const limits = { keep: { monthly: 12 } };
+  const limits = { maxCount: 1, keep: { monthly: 12 } };
   const has = (engines: string, entries?: number): Partial<MarkedBackup> => ({
     contents: { ...contentsWith(engines), ...(entries && { entries }) },
   });
@@ -243,7 +244,7 @@ test('a copy wants only what it lacks and would keep', () => {
   const lists = { source: MONTHS.slice(1), copy: MONTHS.slice(0, 1), latest: MONTHS[6], ...storedAt(MONTHS) };
   const wanted = wantedInCopy(
     { ...lists, past: EMPTY_PAST },
-    { keep: { monthly: 3 }, abandonedAfter: DAY_MS },
+    { maxCount: 1, keep: { monthly: 3 }, abandonedAfter: DAY_MS },
     new Date('2026-06-11'),
   );
   expect(wanted.map(({ key }) => key)).toEqual([2, 4, 6].map(keyAt));

@@ -12,6 +12,7 @@ export const retention: Arbitrary<Retention> = oneOf(
   { maxCount: 1 },
   { maxCount: 3 },
   { monthly: 12 },
+  { maxCount: 1, monthly: 12 },
   { maxAgeDays: 2 },
   { maxCount: 2, monthly: 3 },
   { maxCount: 1, minAgeDays: 2 },

@@ -94,15 +94,12 @@ test('the variables of other programs are ignored', async () => {
   expect(await policy({}, { BACKUP_PING_URL: 'x', BACKUP_KEEP_DAYS: '3' })).toEqual(await policy({}));
 });
 
-test.each(['BACKUP_MAX_COUNT', 'BACKUP_MAX_AGE', 'BACKUP_RETENTION_MAXCOUNT'])(
-  '%s is refused where a calendar would delete without it',
-  async (name) => {
-    const env = { [name]: '24' };
-    await expect(policy({ keepDaily: '7' }, env)).rejects.toThrow(`${name}: is not a retention limit`);
-    expect(await policy({}, env)).toEqual(await policy({}));
-    expect(await policy({ keepDaily: '7', maxCount: '2' }, env)).toMatchObject({ maxCount: 2 });
-  },
-);
+test.each(['BACKUP_MAX_COUNT', 'BACKUP_MAX_AGE', 'BACKUP_RETENTION_MAXCOUNT'])('%s is no limit', async (name) => {
+  const env = { [name]: '24' };
+  expect(await policy({ keepDaily: '7' }, env)).toEqual(await policy({ keepDaily: '7' }));
+  expect(await policy({}, env)).toEqual(await policy({}));
+  expect(await policy({ keepDaily: '7', maxCount: '2' }, env)).toMatchObject({ maxCount: 2 });
+});
 
 const MONTHS = ['1m', '6m', '06m', '18m', '1.5m', '6.0m', '36m', '84m', '108m', '6m15d', '1m2w', '6m12h'];
 

@@ -6,7 +6,7 @@ import { parseDuration } from '../../base/units.ts';
 import { flag, type Words, words } from '../../base/words.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
 import type { Calendar } from '../../history/retention-calendar.ts';
-import { isCalendarOnly, parseLimits } from '../../history/retention-limits.ts';
+import { parseLimits } from '../../history/retention-limits.ts';
 
 const ABANDONED_AFTER = parseDuration(SETTINGS.abandonedAfter.default, '--abandoned-after');
 
@@ -37,21 +37,15 @@ export function requireUsableCalendar(settings: Settings): void {
   });
 }
 
-/**
- * Looks for a variable that resembles a limit and is none.
- * @returns a warning if there is one
- * @throws {Failure} `config` instead next to a calendar, which by itself deletes what the limit is meant to keep
- */
-export function checkLimitNames(settings: Settings, env: NodeJS.ProcessEnv): string[] {
+/** A warning if a variable resembles a limit and is none. */
+export function checkLimitNames(env: NodeJS.ProcessEnv): string[] {
   const known: string[] = [SETTINGS.maxCount.env, SETTINGS.maxAge.env];
   const unknown = Object.keys(env).find(
     (name) => /^BACKUP_(RETENTION_)?MAX_?(COUNT|AGE)$/.test(name) && env[name] && !known.includes(name),
   );
-  if (unknown === undefined) return [];
-  const message = `${unknown}: is not a retention limit`;
-  const hint = `Use ${known.join(' or ')}.`;
-  if (isCalendarOnly(policyOf(settings))) throw new Failure('config', message, { hint });
-  return [`${message}, and is ignored. ${hint}`];
+  return unknown === undefined
+    ? []
+    : [`${unknown}: is not a retention limit, and is ignored. Use ${known.join(' or ')}.`];
 }
 
 /**

@@ -83,8 +83,7 @@ export async function readSettings(
   }
   if (settings.operatorRetention !== undefined) settings.retention ??= settings.operatorRetention;
   attempt(() => requireKnownRules(env), { isRule: true });
-  attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), { isRule: true });
-  warnings.push(...ambiguousAges(settings as Settings));
+  warnings.push(...checkLimitNames(env), ...ambiguousAges(settings as Settings));
   attempt(() => requireUsableCalendar(settings as Settings), { isRule: true });
   const blocks = sourcesOf({ ...SETTINGS.retention, adds: true }, flags.retention, env, configured.retention);
   attempt(() => addPins(settings, blocks.slice(1)), { isRule: true });

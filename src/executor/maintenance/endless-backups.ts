@@ -2,7 +2,7 @@
 import { nameOf } from '../../archive/backup-names.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { firstNames } from '../../base/first-names.ts';
-import { sentences, type Words, words } from '../../base/words.ts';
+import { byPlace, flag, sentences, type Words, words } from '../../base/words.ts';
 import { canBeLatest } from '../../history/backup.ts';
 import type { Kept, RetentionPlan } from '../../history/retention.ts';
 import { hasLimit, type Limits } from '../../history/retention-limits.ts';
@@ -20,6 +20,16 @@ const NAMED_BACKUPS = 5;
 
 function endlessReason({ reasons }: Kept, { maxAge = 0 }: Limits): KeepReason | undefined {
   return reasons.find((reason) => reason in WITHOUT_END && (reason !== 'ReplacedData' || maxAge === 0));
+}
+
+/** A note if there are rules that keep some backups, and so suggest that the others go, but no limit. */
+export function noteWithoutLimit(limits: Limits): Words[] {
+  if (hasLimit(limits) || (limits.keep ?? limits.minAge) === undefined) return [];
+  const limit = byPlace({
+    kubernetes: 'maxCount or maxAge',
+    machine: words`${flag('max-count')} or ${flag('max-age')}`,
+  });
+  return [words`retention: no limit is set, so all backups are kept. To delete those that no rule keeps, set ${limit}`];
 }
 
 /** One note on all such backups of a plan; none while a hold has more to say, or if there is no limit to exceed. */

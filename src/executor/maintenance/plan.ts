@@ -10,6 +10,7 @@ import type { LatestVerdict } from '../../history/verdict.ts';
 import { type Catalogue, endOfAges, markedBackups } from '../repository/catalogue.ts';
 import { holdIn } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
+import { noteWithoutLimit } from './endless-backups.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { type Recount, Recounter, toRecount } from './recount.ts';
 
@@ -98,7 +99,10 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
       if (await recounter.count(toRecount(plan, newest, { ...catalogue, backups }))) continue;
       if (hasLimit(policy) && !(await checks.pass(plan, verified, olderThan(verified, backups)))) continue;
     }
-    const notes = [...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`);
+    const notes = [
+      ...[...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`),
+      ...noteWithoutLimit(policy),
+    ];
     const released = releasedBy(plan, planning);
     const accepted = newlyAccepted(catalogue, planning.accepted, verified);
     return {

@@ -52,9 +52,9 @@ export const pruneCommand: Command = {
     const { settings, storeConflict, argument, options, now, signal } = input;
     const policy = policyOf(settings);
     const names = operandsIn(argument);
-    if (names.length === 0 && (policy.maxCount ?? policy.maxAge ?? policy.keep) === undefined) {
+    if (names.length === 0 && (policy.maxCount ?? policy.maxAge) === undefined) {
       throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted', {
-        hint: 'Give one of them, a period such as --keep-daily, or the ID of a backup.',
+        hint: 'Give one of them, or the ID of a backup.',
       });
     }
     const { origin, acceptedBackup: accepted, address: addresses } = settings;

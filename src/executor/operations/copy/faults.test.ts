@@ -175,7 +175,7 @@ test.each<[Limits, number[]]>([
   [{}, []],
   [{ maxCount: 2 }, [0, 1]],
   [{ maxAge: 6.5 * HOUR }, [0, 1]],
-  [{ keep: { yearly: 1 } }, [1, 2]],
+  [{ maxCount: 1, keep: { yearly: 1 } }, [1, 2]],
   [{ maxCount: 1, pinned: ['zzzzzzzz'] }, []],
 ])('a dry run shows what the run deletes with %j', async (limits, deleted) => {
   const { from, to, keys, copy } = await stores(3);
