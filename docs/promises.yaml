@@ -145,6 +145,8 @@ INIT-9: A cluster that is rebuilt with initFrom takes the kept disks of the memb
 INIT-10: While the bucket is down, kept disks that form a quorum serve, and the status says that they were not compared.
 INIT-11: Before a person gives up data, status names the unused disks, and prints a command that starts from them.
 INIT-12: A backup follows each change of the set of members.
+INIT-13: Without initFrom, a new cluster whose folder has backups or cannot be reached makes no seal key and serves no client until a person chooses a backup or an empty start.
+INIT-14: A rebuild starts with the minor version that made its backup, and then upgrades as any cluster does.
 RESCUE-1: A rescue changes nothing while there is a quorum, a member may come back, the survivors are behind, or the seal key is missing.
 RESCUE-2: Lost members cannot return with their old data, and their disks are kept.
 RESCUE-3: A rescue that is interrupted after any write is finished by running it again.
@@ -199,7 +201,7 @@ EXTERNAL-3: The status says when unseal keys last opened a backup, and a rehears
 MOVE-1: The manual moves a server from file storage to Raft with all its data, and leaves the old storage as the way back.
 PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies and identities with their IDs, keeps later writes, and revives no revoked token.
 PARTIAL-2: A partial restore is not applied if a write comes before its last check or a request still runs, unless lost writes are allowed; each write that is lost was acknowledged between the times that it reports.
-PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.
+PARTIAL-3: A partial restore changes a mount that exists only if it is named for a reset, and refuses if a private key or a revocation would be lost.
 PARTIAL-4: The plugin and an OpenBaoRestore restore only what was lost, also into external servers.
 PARTIAL-6: A partial restore into the cluster's own servers ends with a backup that is latest, deletes nothing and raises no alarm.
 PARTIAL-7: A partial restore that is repeated leaves the mounts that it has brought back alone, also if latest is another backup by then, unless they are named for a reset; each reset says what it discards, and which backup has it.

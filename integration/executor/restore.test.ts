@@ -103,7 +103,7 @@ test('a restore with another origin keeps its backup from prune, and latest warn
   for (let count = 0; count < 3; count += 1) await harness.run(['backup']);
   const [restored = '', , latest] = await harness.snapshotKeys();
   const token = await openbao().adminToken();
-  const run = await harness.run(['restore', restored, '--origin=another'], { token });
+  const run = await harness.run(['restore', restored, '--origin=another', '--skip-backup'], { token });
   expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('If this was a test') });
 
   expect(await harness.run(['prune', '--max-count=1'])).toMatchObject({ exitCode: 0 });

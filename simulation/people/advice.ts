@@ -13,9 +13,8 @@ import { noteRecovered } from './secrets.ts';
 /** Runs a command, given its words after the pattern that it begins with. */
 type Action = (scene: InKubernetes, words: readonly string[]) => Promise<unknown> | undefined;
 
-/** How the command begins that lets a cluster start on kept disks. */
-export const REMOVE_INIT_FROM =
-  `kubectl patch openbaocluster ${CLUSTER} --type=merge ` + '--patch=\'{"spec":{"initFrom":null';
+/** Whether a command lets a new cluster start without a backup. */
+export const startsWithoutBackup = (command = ''): boolean => /init-from-\S+=none\b/.test(command);
 
 /** How the commands begin that create the cluster again. */
 const CREATE_AGAIN = 'manifest=MANIFEST';
@@ -37,7 +36,6 @@ const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
   ['kubectl get secret', restartSealed],
   ['kubectl create job', createJob],
   ['kubectl patch pv', replaceVolumes],
-  [REMOVE_INIT_FROM, removeInitFrom],
   [CREATE_AGAIN, runCreateAgain, leadsToLiveData],
 ];
 
@@ -99,7 +97,7 @@ function annotate({ site, model }: InKubernetes, words: readonly string[]): unde
   site.kubernetes.api.patch(OpenBaoClusters, PRODUCTION, { metadata: { annotations: { [name]: value } } });
   if (name === 'openbao.org/accepted-backup') model.accept();
   else if (name.startsWith('openbao.org/accept-disks')) model.acceptsOldDisk = true;
-  else if (name.startsWith('openbao.org/init-from')) model.hasChosenFirstData = true;
+  else if (name.startsWith('openbao.org/init-from')) model.hasChosenFirstData = value !== 'none';
   return undefined;
 }
 
@@ -135,12 +133,6 @@ function leadsToLiveData({ site, model }: InKubernetes, command: string): boolea
 
 function runCreateAgain(scene: InKubernetes, words: readonly string[]): Promise<void> {
   return words.includes('pv') ? createAgainKeepingDisks(scene, claimsIn(words.join(' '))) : createAgain(scene);
-}
-
-function removeInitFrom({ site }: InKubernetes): undefined {
-  site.cluster = { ...site.cluster, hasInitFrom: false };
-  site.apply();
-  return undefined;
 }
 
 function mayRepairAudit({ site: { cluster } }: InKubernetes): boolean {

@@ -8,7 +8,7 @@ import { rootKeyIn } from '../openbao/seal.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
 import { DAY, HOUR, MINUTE } from '../world/world.ts';
-import { actionsIn, REMOVE_INIT_FROM, runPrinted, wantedBackup } from './advice.ts';
+import { actionsIn, runPrinted, startsWithoutBackup, wantedBackup } from './advice.ts';
 import { claimsOf } from './deletions.ts';
 import { CONSENT, restoreByExecutor } from './restores.ts';
 
@@ -119,7 +119,8 @@ function forKeptDisks(
   status: Status | undefined,
 ): readonly string[] | undefined {
   if (!model.hasKeptDisks || !site.attachableDisks().some((disk) => model.isOn(disk))) return undefined;
-  return status?.hints.find(({ commands }) => commands[0]?.startsWith(REMOVE_INIT_FROM))?.commands;
+  const advice = [...(status?.attention ?? []), ...(status?.hints ?? [])];
+  return advice.find(({ commands }) => startsWithoutBackup(commands[0]))?.commands;
 }
 
 /** The command that goes on without the disks, which a person takes if the keys at hand do not open them. */

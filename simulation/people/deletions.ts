@@ -36,7 +36,7 @@ export async function untilGone({ world, site }: InKubernetes, find: () => unkno
   await world.clock.run(5 * MINUTE, () => find() === undefined);
 }
 
-/** Deletes the cluster and its claims, and applies it with `initFrom`. */
+/** Deletes the cluster and its claims, and applies it again. */
 export async function createAgain(scene: InKubernetes, beforeStart?: () => void): Promise<void> {
   const { site, model } = scene;
   const { api } = site.kubernetes;
@@ -45,6 +45,5 @@ export async function createAgain(scene: InKubernetes, beforeStart?: () => void)
   await untilGone(scene, () => site.resource);
   await deleteClaims(scene, claimsOf(scene));
   beforeStart?.();
-  site.cluster = { ...site.cluster, hasInitFrom: true };
   site.apply();
 }

@@ -206,7 +206,7 @@ function commandsWith(flags: readonly string[]) {
       const annotation = `${choiceAnnotation({ uid })}=${backup}`;
       const choose = kubectl`annotate openbaocluster ${cluster} --overwrite ${annotation}`;
       if (source === undefined) return choose;
-      const patch = JSON.stringify([{ op: 'add', path: '/spec/initFrom/source', value: source }]);
+      const patch = JSON.stringify([{ op: 'add', path: '/spec/initFrom', value: { source } }]);
       return `${kubectl`patch openbaocluster ${cluster} --type=json --patch=${patch}`} && ${choose}`;
     },
 

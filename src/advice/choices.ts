@@ -1,5 +1,5 @@
 /** The commands that choose one of several backups, for a restore and for `spec.initFrom`. */
-import type { InitChoice } from '../api/cluster/init-from.ts';
+import { type InitChoice, type InitWait, NO_BACKUP } from '../api/cluster/init-from.ts';
 import type { Condition } from '../api/condition.ts';
 import type { OpenBaoRestore, RestoreChoice } from '../api/restore.ts';
 import { clusterNameIn } from '../model/restores.ts';
@@ -10,6 +10,8 @@ import type { Advice, Offer } from './advice.ts';
 interface Waiting {
   readonly name: string;
   readonly uid: string;
+  /** Its `spec.image`. */
+  readonly image?: string | undefined;
 }
 
 /** The candidates for the first data of a cluster, each with the action that starts the cluster with it. */
@@ -27,11 +29,44 @@ export function initOffer({ candidates = [], moreCandidates }: InitChoice, { nam
   };
 }
 
+/** Why a cluster waits for its first data, and each way on. The one that loses least comes first. */
+export function adviceOnInitWait(
+  reason: Condition<'Initialized'>['reason'],
+  wait: InitWait,
+  waiting: Waiting,
+): Advice[] {
+  const { cause = '', awaitsChoice, neededVersion: version, mayStartEmpty } = wait;
+  const { name, image } = waiting;
+  const choice = (message: string): Advice[] =>
+    awaitsChoice ? [adviceOnInitChoice({ reason, message }, wait, waiting)] : [];
+  const raise =
+    image === undefined
+      ? action('patchSpec', { cluster: name, spec: { version } })
+      : action('edit', { kind: 'openbaocluster', name });
+  const withBackup =
+    version === undefined
+      ? choice(cause)
+      : [
+          { says: `${cause}. Raise it to ${version}, which loses nothing`, actions: [raise] },
+          ...choice('Or go back to an earlier backup'),
+        ];
+  const empty = {
+    says: 'Or start without a backup: empty, or with the data of kept disks. That deletes no backup',
+    actions: [startWithoutBackup(waiting)],
+  };
+  return [...(withBackup.length > 0 ? withBackup : [{ says: cause, actions: [] }]), ...(mayStartEmpty ? [empty] : [])];
+}
+
+/** Lets a new cluster start with what its disks have. */
+export function startWithoutBackup({ name, uid }: Waiting): Action {
+  return action('chooseFirstBackup', { cluster: name, uid, backup: NO_BACKUP });
+}
+
 /**
  * What a cluster waits for while a person has to name its first backup. Only a backup that is not listed needs a
  * placeholder.
  */
-export function adviceOnInitChoice(
+function adviceOnInitChoice(
   { reason, message: cause }: Pick<Condition<'Initialized'>, 'reason' | 'message'>,
   choice: InitChoice,
   waiting: Waiting,
@@ -43,7 +78,8 @@ export function adviceOnInitChoice(
     return { says: `${cause}. To start with a particular backup`, actions: [list, any] };
   }
   // A doubt about the only known backup leaves open which other is right.
-  const isOpen = moreCandidates > 0 || (candidates.length === 1 && reason !== 'SourceInUse');
+  const isOpen =
+    moreCandidates > 0 || (candidates.length === 1 && reason !== 'SourceInUse' && reason !== 'BackupsFound');
   const others = isOpen
     ? '. The last command is for any other one, by its name in the output of kubectl openbao list'
     : '';

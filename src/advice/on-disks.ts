@@ -54,12 +54,11 @@ export function adviceOnBackupAhead(says: string, subject: Subject): Advice[] {
   ];
 }
 
-function startWithBackup({ names: { cluster }, spec, disks }: Subject): Advice {
+function startWithBackup({ names: { cluster }, disks }: Subject): Advice {
   const mayHaveFreed = typeof disks !== 'object' || disks.unused.some(({ state }) => state === 'freed');
   const says =
     `start from the backup${mayHaveFreed ? ', or from other disks if they are freed' : ''}, ` +
     'and give up the writes that only the present disks have. ' +
-    (spec.initFrom === undefined ? 'First add initFrom: {} to the spec in the manifest. ' : '') +
     'The command creates the cluster again, and keeps all disks:';
   return { says, actions: [action('createClusterAgain', { cluster, keepsDisks: true })] };
 }

@@ -3,29 +3,30 @@ import type { Condition } from '../api/condition.ts';
 import { initRestoreName } from '../model/restores.ts';
 import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
-import { adviceOnInitChoice } from './choices.ts';
+import { adviceOnInitWait, startWithoutBackup } from './choices.ts';
 import { awaitsSealKey, loadKeyFile } from './on-seal-keys.ts';
 import { conditionOf, millisecondsSince, type ObservedCluster, type Subject } from './subject.ts';
 
 /** Milliseconds for which a start from a backup that may not be the latest is noted, also without its source. */
 const UNCHECKED_NOTE_MS = 30 * 24 * 3_600_000;
 
-/** The condition `Initialized`, while a cluster waits for the data of `spec.initFrom`. */
+/** The condition `Initialized`, while a cluster waits for its first data. */
 export function pendingInit(observed: Pick<ObservedCluster, 'cluster'>): Condition<'Initialized'> | undefined {
   return conditionOf(observed, 'Initialized', 'False');
 }
 
 /** What a cluster that comes back from a backup waits for. */
 export function adviceOnInit(init: Condition<'Initialized'>, subject: Subject): Advice[] {
-  const { cause, lacksSealKey, ...choice } = subject.status.initFrom ?? {};
-  if (cause === undefined || choice.awaitsChoice !== true)
-    return [{ says: init.message, actions: [actionFor(init, subject)] }];
-  const advice = adviceOnInitChoice({ ...init, message: cause }, choice, subject.cluster.metadata);
-  const says = `The Secret ${subject.names.unsealKey} is missing too. Load the saved seal key:`;
-  return [
-    { ...advice, says: `${advice.says}:` },
-    ...(lacksSealKey === true ? [{ says, actions: [loadKeyFile(subject)] }] : []),
-  ];
+  const { cluster, names, spec, status } = subject;
+  const wait = { ...status.initFrom, cause: status.initFrom?.cause ?? init.message };
+  const [first = [], ...others] = adviceOnInitWait(init.reason, wait, { ...cluster.metadata, image: spec.image }).map(
+    (advice) =>
+      advice.offer === undefined && advice.actions.length === 0
+        ? { ...advice, actions: [actionFor(init, subject)] }
+        : { ...advice, says: `${advice.says}:` },
+  );
+  const says = `The Secret ${names.unsealKey} is missing too. Load the saved seal key:`;
+  return [first, wait.lacksSealKey === true ? { says, actions: [loadKeyFile(subject)] } : [], others].flat();
 }
 
 function actionFor(init: Condition<'Initialized'>, subject: Subject): Action {
@@ -35,8 +36,6 @@ function actionFor(init: Condition<'Initialized'>, subject: Subject): Action {
   if (init.reason === 'AuditDeviceMisfit') return action('edit', { kind: 'openbaocluster', name: cluster });
   if (init.reason === 'RestoreFailed')
     return action('describe', { kind: 'openbaorestore', name: initRestoreName(cluster) });
-  if (subject.status.initFrom?.awaitsChoice === true)
-    return action('chooseFirstBackup', { cluster, uid: subject.cluster.metadata.uid, backup: 'KEY' });
   // The other causes are in the store or in the spec, and the message has their fix.
   return action('describe', { kind: 'openbaocluster', name: cluster });
 }
@@ -96,26 +95,19 @@ function describeUnchecked(subject: Subject, then = ''): Advice[] {
  */
 export function hintOnKeptDisks(subject: Subject): Advice[] {
   const reason = pendingInit(subject)?.reason;
-  if (reason !== 'SourceUnusable' && reason !== 'NoBackup') return [];
+  if ((reason !== 'SourceUnusable' && reason !== 'NoBackup') || subject.status.initFrom?.mayStartEmpty) return [];
   const says =
     'Only if you have kept the disks of the lost cluster, it needs no backup. ' +
     'Without them, do not run this: it starts the cluster empty.';
-  const remove = action('patchSpec', { cluster: subject.names.cluster, spec: { initFrom: null } });
-  return [{ says, actions: [remove], comesLast: true }];
+  return [{ says, actions: [startWithoutBackup(subject.cluster.metadata)], comesLast: true }];
 }
 
-/** A hint for a cluster with backups that would, or might, come back empty. */
+/** A hint for a cluster with backups that might come back empty. */
 export function hintOnInitFrom(subject: Subject): Advice[] {
   const { spec, status } = subject;
   const { cluster } = subject.names;
   if (spec.external !== undefined || spec.backup === undefined || status.backup?.lastSuccess === undefined) return [];
-  if (spec.initFrom === undefined) {
-    const says =
-      'After a loss, this cluster would come back empty. ' +
-      'Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
-    return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: {} } })] }];
-  }
-  if (spec.initFrom.ifNone !== 'Initialize' || adviceOnEmptyStart(subject).length > 0) return [];
+  if (spec.initFrom?.ifNone !== 'Initialize' || adviceOnEmptyStart(subject).length > 0) return [];
   const says =
     'After a loss, a mistyped pathPrefix or name would start this cluster empty. ' +
     'Remove ifNone from initFrom in its manifest:';

@@ -37,13 +37,12 @@ export function adviceOnSealKey(subject: Subject): Advice[] {
 
 /** The way on if no file opens the disks, such as those of a cluster whose generated key was never saved. */
 function adviceOnLostKey(subject: Subject): Advice[] {
-  const { names, spec, status } = subject;
+  const { names, status } = subject;
   if (stalledBySealKey(subject) === undefined || (status.backup?.count ?? 0) === 0) return [];
-  const first = spec.initFrom === undefined ? 'add initFrom: {} to the spec in the manifest, then ' : '';
   const says =
     'Only if that seal key is lost for good, start from a backup that another file opens, ' +
     'without what was written since: ' +
-    `${first}create the cluster again. This keeps all disks:`;
+    'create the cluster again. This keeps all disks:';
   return [{ says, actions: [action('createClusterAgain', { cluster: names.cluster, keepsDisks: true })] }];
 }
 

@@ -20,7 +20,7 @@ export const CLUSTER_CONDITIONS = {
       NoService:
         'The Service of the cluster is missing, or does not select the leader. ' +
         'The operator repairs no Service while the cluster is paused or stalled.',
-      AwaitingRestore: '`spec.initFrom`: the cluster does not have its data yet. See `Initialized`.',
+      AwaitingRestore: 'The cluster looks for its backups, or does not have their data yet. See `Initialized`.',
       ComparingDisks: 'Kept disks are being [compared with the latest backup](../outage/rebuild.md#a-backup-is-ahead).',
       NoLeader:
         '`spec.external`: the addresses lead to standbys only. ' +
@@ -69,7 +69,7 @@ export const CLUSTER_CONDITIONS = {
       RollingBack:
         'A [roll-back](../run/upgrades.md#roll-back) runs, or was cut off: run the command again. The ConfigMap ' +
         '`<cluster>-roll-back` is its record, and the operator makes no changes until it is finished.',
-      InitBlocked: '`spec.initFrom` cannot continue. `Initialized` has the reason.',
+      InitBlocked: 'The cluster cannot get its first data. `Initialized` has the reason.',
       SetUpFailed:
         'OpenBao rejected a request of `selfInit`. The message has the request and the error. ' +
         'Correct it and apply again: ' +

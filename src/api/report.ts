@@ -336,8 +336,10 @@ const resultSchema = z.looseObject({
    * For `read-audit-devices` and `restore --dry-run`: all audit devices of the backup. Missing if they were not read.
    */
   auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
-  /** For a failed `verify latest`: set if the location has no trace of any backup. */
+  /** For `verify latest`: set if the location has no trace of any backup. */
   unused: z.boolean().optional().catch(undefined),
+  /** For `verify --allow-none`: set if the credentials are valid, but may not look for traces of backups. */
+  unlistable: z.boolean().optional().catch(undefined),
   /** For a failed `verify latest`: set if there are several candidates, of which one has to be named. */
   ambiguous: z.boolean().optional().catch(undefined),
   /** For a failed command that opens a backup: how many unseal keys the backup needs. */

@@ -74,6 +74,13 @@ interface Moment {
   readonly losing?: ReadonlySet<string>;
 }
 
+/** What shows only once a member has run for a while. At startup, each is uninitialized, and calls itself sealed. */
+function afterStart(pod: Stored<Pod>, now: Date): Pick<Member, 'settled' | 'empty'> & { readonly sealed?: undefined } {
+  const settled = runningFor(pod, now) > START_MS;
+  if (pod.metadata.labels?.['openbao-initialized'] !== 'false') return { settled, empty: false };
+  return settled ? { settled, empty: true } : { settled, empty: false, sealed: undefined };
+}
+
 function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Omit<Member, keyof ClusterPlace> {
   const { name, uid, labels = {} } = pod.metadata;
   const readiness = readinessOf(pod);
@@ -87,9 +94,7 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Omi
     ...state,
     idle: isIdle(pod, { ...readiness, ...state }, now),
     down: isDown(pod, now),
-    settled: runningFor(pod, now) > START_MS,
-    // Every member is uninitialized at startup.
-    empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START_MS,
+    ...afterStart(pod, now),
     image: imageIn(pod) ?? '',
     current: !volumeLeaving && (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
     ...placeOf(pod),

@@ -114,10 +114,7 @@ export const KUBERNETES_DISASTER_STEPS = [
       if (!model.isDataGone || site.resource === undefined) return undefined;
       await createAgain(scene);
       await loadKey(scene);
-      return (
-        'A person deletes the cluster and its claims, applies it with initFrom, and loads the key, ' +
-        'as the manual says.'
-      );
+      return 'A person deletes the cluster and its claims, applies it again, and loads the key, as the manual says.';
     },
   }),
 ];

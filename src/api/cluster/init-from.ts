@@ -12,6 +12,9 @@ export function choiceAnnotation({ uid }: { readonly uid: string }): string {
   return `openbao.org/init-from-${uid}`;
 }
 
+/** The value of the {@link choiceAnnotation} with which a cluster starts empty. */
+export const NO_BACKUP = 'none';
+
 /** `spec.initFrom` of an OpenBaoCluster. */
 export const initFromSchema = z
   .object({
@@ -28,7 +31,8 @@ export const initFromSchema = z
       ),
   })
   .describe(
-    'Start a new cluster with the data of a backup. ' +
+    'Start a new cluster with the data of a backup. Without it, a new cluster whose folder has backups waits for a ' +
+      'person to choose. ' +
       'A cluster that has or ever had data ignores it, so it is safe to keep in Git.',
   );
 
@@ -64,6 +68,13 @@ export type InitCandidate = z.output<typeof candidateSchema>;
 /** The backups that a cluster may start with. There may be none that is known. */
 export type InitChoice = Pick<z.output<typeof initFromStatusSchema>, 'candidates' | 'moreCandidates'>;
 
+/** Why a cluster waits for its first data, and what a person can do. */
+export type InitWait = InitChoice &
+  Pick<
+    z.output<typeof initFromStatusSchema>,
+    'cause' | 'awaitsChoice' | 'neededVersion' | 'lacksSealKey' | 'mayStartEmpty'
+  >;
+
 /** `status.initFrom` of an OpenBaoCluster. */
 export const initFromStatusSchema = z
   .object({
@@ -71,13 +82,22 @@ export const initFromStatusSchema = z
     backup: z.string().optional().describe('Object key of the backup that was found.'),
     time: z.string().meta({ format: 'date-time' }).optional().describe('When that backup was started.'),
     sealKeyIds: z.array(z.string()).optional().describe('IDs of the seal keys that it needs.'),
+    version: z
+      .string()
+      .optional()
+      .describe('Version of OpenBao that the cluster starts with, if the backup is of an earlier minor version.'),
+    neededVersion: z.string().optional().describe('Version of OpenBao that made the backup, if the spec is too old.'),
     memberSet: z.string().optional().describe('Name of the StatefulSet that the cluster starts with.'),
     emptySets: z.array(z.string()).optional().describe('StatefulSets for which no kept disk was found.'),
     awaitsChoice: z.boolean().optional().describe('Whether naming a backup in an annotation ends the wait.'),
-    cause: z.string().optional().describe('With awaitsChoice: why, without the candidates and commands.'),
+    cause: z.string().optional().describe('Why the cluster waits, without the candidates and commands.'),
     candidates: z.array(candidateSchema).optional().describe('The backups to start with, newest first.'),
     moreCandidates: choiceSchema.shape.moreCandidates,
-    lacksSealKey: z.boolean().optional().describe('With awaitsChoice: whether the seal key is missing too.'),
+    lacksSealKey: z.boolean().optional().describe('Whether the seal key is missing too.'),
+    mayStartEmpty: z
+      .boolean()
+      .optional()
+      .describe('Whether an empty start is offered, as it is without spec.initFrom.'),
     unchecked: z
       .string()
       .optional()
@@ -85,7 +105,7 @@ export const initFromStatusSchema = z
         "The cluster's own folder, if it could not be checked for a later backup than the one in spec.initFrom.source.",
       ),
   })
-  .describe('What spec.initFrom has found. The condition Initialized has its progress.');
+  .describe('What the search for the first data has found. The condition Initialized has its progress.');
 
 /** Whether the condition `Initialized` has a reason that needs no user. */
 export function isInitProgressing({
@@ -96,15 +116,16 @@ export function isInitProgressing({
   return reason === 'Searching' || reason === 'Restoring';
 }
 
-/** The condition of `spec.initFrom`. */
+/** The condition of a cluster's first data. */
 export const INIT_CONDITIONS = {
   Initialized: {
     description:
-      'Only with [`spec.initFrom`](../outage/rebuild.md#back-from-git): whether the cluster has its first data. ' +
-      'Until then it is not ready, ' +
+      'With `spec.backup` or [`spec.initFrom`](../outage/rebuild.md#back-from-git): ' +
+      'whether the cluster has its first data. Until then it is not ready, ' +
       'makes no backup, and continues by itself once the cause is fixed.',
     reasons: {
       Searching: 'A Job looks for the backup, and verifies it.',
+      BackupsFound: 'The folder of a new cluster has backups. `status` prints a command for each choice.',
       SealKeyMissing: 'The backup needs its seal key: `kubectl openbao seal-key load FILE`.',
       WrongSealKey: 'The Secret has another key than the backup needs. Load the right one.',
       SourceUnusable:

@@ -8,6 +8,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { administratorRequests } from '../openbao/administrator.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
+import { chooseEmptyStart } from './init/testing/searches.ts';
 
 const REQUEST = { name: 'mounts', operation: 'read', path: 'sys/mounts' };
 const POLICY = 'sys/policies/acl/openbao-operator-first-login';
@@ -21,6 +22,7 @@ async function created(spec: object, password?: string): Promise<OperatorFixture
   const kube = new OperatorFixture();
   if (password !== undefined) kube.put(Secret, { metadata: { name: 'bao-admin' }, stringData: { password } });
   kube.putCluster('bao', spec);
+  chooseEmptyStart(kube);
   await kube.reconcile('bao');
   return kube;
 }
@@ -49,6 +51,7 @@ describe('a new cluster', () => {
       if (kind === '') throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
     };
     kube.putCluster('bao', { backup: { target: { bucket: 'b' } } });
+    chooseEmptyStart(kube);
     await kube.reconcile('bao');
     expect(conditionOf(kube, 'Stalled')?.message).toContain('cannot create the login of backups');
     expect(kube.get(Secret, 'bao-bootstrap')).toBeUndefined();

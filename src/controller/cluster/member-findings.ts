@@ -124,8 +124,7 @@ const DATA_MISSING: Finding = {
   reason: 'DataMissing',
   message:
     'all members are empty although the cluster was initialized: their volumes were lost. ' +
-    'Recover the volumes if you can. Otherwise add ' +
-    'initFrom: {} to the spec in the manifest, and create the cluster again, ' +
+    'Recover the volumes if you can. Otherwise create the cluster again, ' +
     'as the manual shows under "All volumes are lost"',
 };
 

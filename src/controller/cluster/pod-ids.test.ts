@@ -3,6 +3,7 @@ import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
+import { chooseEmptyStart } from './init/testing/searches.ts';
 
 const RESTRICTED = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } };
 
@@ -17,6 +18,7 @@ async function contextsOn(platform: string, kube: OperatorFixture): Promise<unkn
 function newCluster(spec: object = {}): OperatorFixture {
   const kube = new OperatorFixture();
   kube.putCluster('bao', merge(SMALLEST.spec, { backup: { rehearsal: {} }, ...spec }));
+  chooseEmptyStart(kube);
   return kube;
 }
 

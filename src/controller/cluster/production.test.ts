@@ -17,12 +17,12 @@ test('a cluster from which nothing is missing is ready for production', () => {
   expect(productionFinding(clusterSpecSchema.parse(whole), [healthy])).toMatchObject({ status: 'True' });
 });
 
-test('a cluster that would come back empty is not', () => {
-  const { message } = productionFinding(clusterSpecSchema.parse({ ...whole, initFrom: undefined }), [healthy]);
-  expect(message).toMatch(/^spec.initFrom: /);
+test('so is one without initFrom, which waits for a person after a loss', () => {
+  const spec = clusterSpecSchema.parse({ ...whole, initFrom: undefined });
+  expect(productionFinding(spec, [healthy]).status).toBe('True');
 });
 
-test('nor is one that a mistyped prefix would start empty', () => {
+test('one that a mistyped prefix would start empty is not', () => {
   const spec = clusterSpecSchema.parse({ ...whole, initFrom: { ifNone: 'Initialize' } });
   expect(productionFinding(spec, [healthy]).message).toMatch(/^spec.initFrom.ifNone: remove it/);
 });

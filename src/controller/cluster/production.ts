@@ -26,10 +26,6 @@ const FOR_SERVERS: readonly Recommendation[] = [
     'deletionPolicy: set Retain to keep the data when the cluster is deleted',
   ],
   [
-    ({ initFrom, backup }) => backup !== undefined && initFrom === undefined,
-    'initFrom: set {}, so that the cluster comes back with its latest backup after a loss, and not empty',
-  ],
-  [
     ({ initFrom }) => initFrom?.ifNone === 'Initialize',
     'initFrom.ifNone: remove it after the first installation, ' +
       'or a mistyped pathPrefix or name starts the cluster empty after a loss',

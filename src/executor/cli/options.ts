@@ -7,6 +7,7 @@ type Switch =
   | 'allowLostRestrictions'
   | 'allowLostWrites'
   | 'dryRun'
+  | 'allowNone'
   | 'force'
   | 'forPlugin'
   | 'liveFromStdin'

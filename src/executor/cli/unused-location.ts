@@ -1,5 +1,5 @@
 import { isProbeKey } from '../../archive/keys.ts';
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { sentences, words } from '../../base/words.ts';
 import { openRepository } from '../config/repository.ts';
 import { LatestRefused } from '../repository/reported-verdict.ts';
@@ -8,8 +8,8 @@ import { LATEST } from '../repository/select.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 
 /**
- * Runs a command on a backup. If `latest` fails, the report has `unused` where the location has no trace of any, or
- * `ambiguous`.
+ * Runs a command on a backup. If `latest` fails, the report has `unused` where the location has no trace of any,
+ * or `ambiguous`. With `--allow-none`, the first is no failure, and neither is `unlistable`.
  */
 export async function reportingUnused(
   input: CommandInput,
@@ -20,16 +20,25 @@ export async function reportingUnused(
   } catch (error) {
     if (error instanceof LatestRefused && error.isAmbiguous)
       return { data: { ambiguous: true }, text: '', failure: error };
-    if (!(error instanceof Failure) || error.code !== 'object-missing' || input.argument !== LATEST) throw error;
-    await using repository = await openRepository(input.settings);
-    const unused = await isUnused(repository.live, input.signal).catch((cause: unknown) => {
-      if (!(cause instanceof Failure)) throw cause;
-      const unknown = words`Whether backups were deleted is unknown: ${cause.words}`;
-      throw error.with({ hint: sentences(error.hintWords, unknown) });
-    });
-    if (!unused) throw error;
-    return { data: { unused }, text: '', failure: error };
+    if (!(error instanceof Failure) || !MAY_BE_UNUSED.has(error.code) || input.argument !== LATEST) throw error;
+    return await explainAbsence(input, error);
   }
+}
+
+const MAY_BE_UNUSED: ReadonlySet<FailureCode> = new Set(['object-missing', 'store-forbidden']);
+
+async function explainAbsence({ settings, options, signal }: CommandInput, failure: Failure): Promise<CommandResult> {
+  await using repository = await openRepository(settings);
+  const unused = await isUnused(repository.live, signal).catch(asFailure);
+  if (unused === false) throw failure;
+  // A Job that fails raises alerts, and a new cluster is expected to have no backup.
+  const allowsNone = options.allowNone === true;
+  if (unused === true) return { data: { unused }, text: '', ...(!allowsNone && { failure }) };
+  if (allowsNone && unused.code === 'store-forbidden') return { data: { unlistable: true }, text: unused.words };
+  if (failure.code !== 'object-missing') throw failure;
+  throw failure.with({
+    hint: sentences(failure.hintWords, words`Whether backups were deleted is unknown: ${unused.words}`),
+  });
 }
 
 /**

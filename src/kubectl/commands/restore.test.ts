@@ -300,7 +300,7 @@ test.each([
   const conditions = [{ type: 'Initialized', status: initialized }];
   const cluster = { metadata: { name: 'bao', namespace: 'prod', uid: '1' }, status: { conditions } };
   const text = describeRestore(cluster as never, choose({}, { backup: 'x' }), new Date());
-  expect(/^Warning .*waits for spec.initFrom[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
+  expect(/^Warning .*waits for its first data[^]*init-from-1=KEY/m.test(text)).toBe(isWarned);
 });
 
 const OWN = 'prod/bao/20261218T030000.000Z-manual-1b7b7721.snap';

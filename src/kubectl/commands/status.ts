@@ -68,7 +68,7 @@ async function cutOffRollBacks(
 }
 
 const IF_LOST = sentences(
-  'If it was lost, apply its manifest with spec.initFrom,',
+  'If it was lost, apply its manifest,',
   words`and run ${commandForUser('loadSealKey', { fromFile: true })}: see docs/outage/disasters.md.`,
 );
 

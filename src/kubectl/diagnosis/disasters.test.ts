@@ -96,22 +96,22 @@ test.each([
 test('a cluster that waits for a choice has the command for it', () => {
   const annotation = `openbao.org/init-from-${stateOf('prod').cluster.metadata.uid}`;
   const init = { ...condition('Initialized', 'False', 'SourceInUse'), message: `${annotation}=a.snap` };
-  const { attention } = day({ conditions: [...WAITING, init], initFrom: { awaitsChoice: true } }, { pods: [] });
-  expect(commandsOf(attention)).toEqual([`annotate openbaocluster prod --overwrite ${annotation}=KEY`]);
+  const { attention } = day(
+    { conditions: [...WAITING, init], initFrom: { awaitsChoice: true, cause: 'in use' } },
+    { pods: [] },
+  );
+  expect(commandsOf(attention)).toEqual([
+    'openbao list prod',
+    `annotate openbaocluster prod --overwrite ${annotation}=KEY`,
+  ]);
 });
 
-test.each([
-  [{ awaitsChoice: true }, /^annotate openbaocluster prod .*=KEY$/],
-  [{}, /^describe openbaocluster prod$/],
-])(
-  'with status.initFrom %j, a choice is offered by that field, and the message is shown whole',
-  (initFrom, command) => {
-    const message = `To choose: openbao.org/init-from-${stateOf('prod').cluster.metadata.uid}=KEY\nmore`;
-    const init = { ...condition('Initialized', 'False', 'SourceUnusable'), message };
-    const { attention } = day({ conditions: [...WAITING, init], initFrom }, { pods: [] });
-    expect([attention[0]?.says, commandsOf(attention)]).toEqual([message, [expect.stringMatching(command)]]);
-  },
-);
+test('a wait without a choice shows its message whole, whatever commands that has', () => {
+  const message = `To choose: openbao.org/init-from-${stateOf('prod').cluster.metadata.uid}=KEY\nmore`;
+  const init = { ...condition('Initialized', 'False', 'SourceUnusable'), message };
+  const { attention } = day({ conditions: [...WAITING, init], initFrom: {} }, { pods: [] });
+  expect([attention[0]?.says, commandsOf(attention)]).toEqual([message, ['describe openbaocluster prod']]);
+});
 
 test.each([
   [
@@ -447,11 +447,11 @@ test('status shows the restore that runs, else the next one, else the one that e
   expect(shown).toEqual(['runs', 'next', 'waits', 'ended-last', 'init', undefined]);
 });
 
-test('a cluster that would come back empty is told to add initFrom', () => {
+test('a cluster without initFrom needs no hint, since it would not come back empty', () => {
   const { cluster } = stateOf('prod');
   const spec = { ...(cluster.spec as object), initFrom: undefined };
   const { state, hints } = day({}, { cluster: { ...cluster, spec } });
-  expect([state, commandsOf(hints)]).toEqual(['healthy', [expect.stringContaining('{"initFrom":{}}')]]);
+  expect([state, commandsOf(hints)]).toEqual(['healthy', []]);
 });
 
 test('a member whose node is gone gives up its audit volume first, whose disk is kept', () => {

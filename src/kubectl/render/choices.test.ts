@@ -37,7 +37,7 @@ test('a cluster that waits for a choice has a whole command for each candidate, 
   expect(commandsIn(text)).toEqual([
     ...[18, 17, 14].map((day) => expect.stringMatching(`^kubectl annotate .*=${keyOfDay(day)} --context=east$`)),
     'kubectl openbao seal-key load FILE --for=prod --context=east',
-    expect.stringContaining('"initFrom":null'),
+    expect.stringMatching(/^kubectl annotate .*=none /),
   ]);
   expect(text).toMatch(/made 2026-12-14 03:00:00 UTC, 6 d ago\n[^]*Loses +four days of writes\n +kubectl/);
   expect(text).not.toMatch(/KEY|stored$/m);

@@ -135,7 +135,7 @@ function describeLaterDisks(disks: ObservedCluster['disks'], backup: string | un
 function describeWait(cluster: Stored<OpenBaoCluster>): string[] {
   if (pendingInit({ cluster }) === undefined) return [];
   const warning =
-    'the cluster waits for spec.initFrom, and this restore does not end that wait: ' +
+    'the cluster waits for its first data, and this restore does not end that wait: ' +
     'it replaces the data only afterwards, if that is ' +
     'within an hour. To choose the first data, ' +
     `annotate the OpenBaoCluster with ${choiceAnnotation(cluster.metadata)}=KEY instead`;

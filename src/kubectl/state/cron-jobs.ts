@@ -34,7 +34,7 @@ export async function findBackupCronJob(
   const unmet = (wanted: ConditionType): Condition | undefined =>
     status?.conditions?.find(({ type, status: is }) => type === wanted && is !== 'True');
   if (unmet('Initialized') !== undefined) {
-    throw new Failure('config', `${cluster.metadata.name} still waits for the data of spec.initFrom`, {
+    throw new Failure('config', `${cluster.metadata.name} still waits for its first data`, {
       hint: words`${commandForUser('status', { cluster: cluster.metadata.name })} shows what it waits for.`,
     });
   }

@@ -101,13 +101,13 @@ describe('INIT-8: kept disks are compared with the latest backup before they ser
 
   test('the disk that an upgrade has retired runs alone, and a rescue ends the wait', async () => {
     const kube = await upgraded();
-    await kube.rebuild(kube.copies);
-    await kube.live(20);
+    await kube.rebuild(only(kube.copies, 'bao-0'));
+    await kube.live(30);
     expectHeld(kube);
     expect(kube.members).toEqual(['bao-0']);
     expect(kube.advice.attention.slice(0, 2)).toMatchObject([
       {
-        says: expect.stringMatching(/made by bao-green-0 .* other disks if they are freed.* add initFrom/),
+        says: expect.stringMatching(/made by bao-green-0 .* other disks if they are freed/),
       },
       { commands: ['kubectl openbao rescue bao --allow-behind'] },
     ]);
@@ -132,10 +132,11 @@ describe('INIT-8: kept disks are compared with the latest backup before they ser
     expect(kube.get(Job, 'bao-find')).toBeUndefined();
   });
 
-  test('a cluster that initializes its own data waits for no bucket, and compares nothing', async () => {
+  test('a cluster that a person has started empty waits for no bucket, and compares nothing', async () => {
     const [kube] = await backedUp();
     kube.world.bucketNamed('backups').isDown = true;
     await kube.rebuild({});
+    annotate(kube, `kubectl annotate bao openbao.org/init-from-${kube.cluster.metadata.uid}=none`);
     await kube.live(3);
     expectServing(kube, []);
     expect([kube.cluster.status?.diskCheck, kube.get(Job, 'bao-find')]).toEqual([undefined, undefined]);

@@ -8,7 +8,7 @@ import { withoutStop } from '../../../base/failure.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { foundBy, isUnused, observeSearch, type StoreSearch } from '../init/search.ts';
+import { foundBy, isUnused, observeSearch, showsNoBackup, type StoreSearch } from '../init/search.ts';
 import { initSource, ownFolder, searchedFolder } from '../init/state.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ComparedBackup } from './compare.ts';
@@ -89,12 +89,16 @@ function resultOf(search: StoreSearch): BucketLookup {
   const { key, raftIndex, members } = foundBy(search) ?? {};
   if (key !== undefined && raftIndex !== undefined) return { is: 'found', backup: { key, raftIndex, members } };
   const failure = search.run?.outcome && problemOf(search.run.outcome);
-  if (!failure) return { is: 'failed', cause: 'the executor has reported no Raft index', isFinal: true };
+  if (!failure) return { is: 'failed', cause: whyNoIndex(search), isFinal: true };
   return {
     is: 'failed',
     cause: withoutStop(failure.message),
     ...((ABOUT_BACKUPS.has(failure.code) || staysInDoubt(search)) && { isFinal: true }),
   };
+}
+
+function whyNoIndex(search: StoreSearch): string {
+  return showsNoBackup(search) ? 'the credentials may not list the backups' : 'the executor has reported no Raft index';
 }
 
 /**

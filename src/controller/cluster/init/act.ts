@@ -9,7 +9,6 @@ import { networkObjects } from '../../manifests/network-policies.ts';
 import { commonObjects, memberObjects } from '../../manifests/objects.ts';
 import { rehearsalAccount } from '../../manifests/rehearsal-cron-job.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { wantedImage } from '../../model/settings.ts';
 import { DISK, SET_UP } from '../../model/volumes.ts';
 import { ensureSecrets } from '../ensure-secrets.ts';
 import { readKubernetesApi } from '../observe.ts';
@@ -17,6 +16,7 @@ import { deleteMember } from '../replace.ts';
 import { withKeysOfBackup } from '../seal-key/ensure.ts';
 import { continueSetUp } from '../set-up.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
+import { firstImage } from './first-image.ts';
 import type { ObservedInit } from './observe.ts';
 import { placeholderSecret, readPlaceholderId } from './placeholder.ts';
 import { dueSearches, type InitPlan } from './plan.ts';
@@ -112,10 +112,10 @@ async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<
  * Service before the data is there.
  */
 async function firstMemberObjects(ctx: ClusterContext, { progress }: ObservedInit): Promise<Desired[]> {
-  const { operator, names, sets, spec } = ctx;
+  const { names, sets } = ctx;
   const backup = progress.reason === 'Restoring' ? progress.backup : undefined;
   const secrets = await withKeysOfBackup(ctx, await ensureSecrets(ctx), backup ?? {});
-  const current = { replicas: 1, image: wantedImage(spec, operator.settings), turn: sets.turn };
+  const current = { replicas: 1, image: firstImage(ctx), turn: sets.turn };
   return [
     ...commonObjects(ctx, [names.members]).filter(
       ({ kind, object }) => kind !== Service || object.metadata.name === names.internal,

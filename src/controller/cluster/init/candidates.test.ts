@@ -58,7 +58,7 @@ test('a newer backup in a copy has a command that also selects its store', async
   const kube = await searched(undefined, { backup: COPIES });
   const newer = { ...BACKUP, key: keyOfDay(19), started: '2026-12-19T03:00:00Z' };
   await find(kube, { verified: newer }, 'bao-find-1');
-  const patch = '[{"op":"add","path":"/spec/initFrom/source","value":{"copy":"offsite"}}]';
+  const patch = '[{"op":"add","path":"/spec/initFrom","value":{"source":{"copy":"offsite"}}}]';
   expect(commands(kube)).toEqual([
     `kubectl patch openbaocluster bao --type=json --patch='${patch}' --namespace=team && ${annotate(newer.key)}`,
     ALL[0],

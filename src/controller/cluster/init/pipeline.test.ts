@@ -10,7 +10,7 @@ import { reconcileRestore } from '../../restore/reconcile.ts';
 import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';
 import { PLACEHOLDER_MOUNT } from './placeholder.ts';
 import { PLACEHOLDER } from './state.ts';
-import { BACKUP, change, find, KEY, searched, serve, SPEC, started } from './testing/searches.ts';
+import { BACKUP, change, chooseEmptyStart, find, KEY, searched, serve, SPEC, started } from './testing/searches.ts';
 import { CHOSEN_BACKUP, condition, expectWaiting, failure, kinds, reason } from './testing/waiting.ts';
 
 const UNUSED = { ...failure('object-missing'), unused: true };
@@ -374,6 +374,9 @@ describe('the restore', () => {
   test('is not made if the field is removed first, and the placeholder does not become the cluster', async () => {
     const kube = await started();
     kube.putCluster('bao', { backup: SPEC.backup }, kube.get(OpenBaoClusters, 'bao')?.status);
+    await find(kube);
+    expect([reason(kube), kube.get(OpenBaoRestores, 'bao-init')]).toEqual(['BackupsFound', undefined]);
+    chooseEmptyStart(kube);
     await kube.reconcile('bao');
     expect([kube.get(PersistentVolumeClaim, 'data-bao-0'), kube.get(OpenBaoRestores, 'bao-init')]).toEqual([
       undefined,

@@ -1,10 +1,12 @@
+import { isSameRelease } from '../../../model/image-version.ts';
 import { isBound } from '../../../model/old-volumes.ts';
 import { auditWaitIn, hasEnded, INIT_INPUTS } from '../../../model/restores.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { earlierVersionOf, firstImage } from './first-image.ts';
 import { nextSet } from './member-set.ts';
 import type { ObservedInit } from './observe.ts';
 import { type InitProgress, missingKey } from './progress.ts';
-import { failureCode, isUnused, mayFail, type StoreSearch } from './search.ts';
+import { failureCode, foundBy, mayFail, showsNoBackup, type StoreSearch } from './search.ts';
 import { placeholderOf } from './state.ts';
 
 /**
@@ -38,7 +40,8 @@ export interface InitPlan {
   readonly act: 'wait' | 'search' | 'start' | 'restore' | 'discard' | 'retry' | 'finish';
   readonly progress: InitProgress;
   /** Changes of these fields of `status.initFrom`. */
-  readonly sets?: { readonly memberSet: string } | { readonly emptySets: string[] };
+  readonly sets?:
+    { readonly memberSet: string } | { readonly emptySets: string[] } | { readonly version: string | undefined };
 }
 
 /** Decides the next step of a cluster that waits for its first data. It sends no request. */
@@ -84,7 +87,7 @@ function withoutMember(ctx: ReadContext, seen: ObservedInit): InitPlan {
     return startsOver ? { act: 'retry', progress: searching('starting over') } : { act: 'search', progress: ofRestore };
   }
   if (progress.reason === 'StartedEmpty') return { act: 'finish', progress };
-  return asksDisks(seen) ? startNextSet(ctx, progress) : { act: 'search', progress };
+  return asksDisks(ctx, seen) ? startNextSet(ctx, progress) : { act: 'search', progress };
 }
 
 function startNextSet(ctx: ReadContext, progress: InitProgress): InitPlan {
@@ -95,10 +98,17 @@ function startNextSet(ctx: ReadContext, progress: InitProgress): InitPlan {
   return { act: hasNames ? 'start' : 'search', progress, sets: { memberSet } };
 }
 
-/** Whether a first member may start. Kept disks need no backup, so they are also asked while the store is down. */
-function asksDisks({ progress, searches: [first], sealKeys }: ObservedInit): boolean {
+/**
+ * Whether a first member may start. Kept disks need no backup, so they are also asked while the store is down or
+ * nobody has chosen one.
+ */
+function asksDisks(
+  { spec }: ReadContext,
+  { progress: { reason }, searches: [first], sealKeys }: ObservedInit,
+): boolean {
   const isDown = first !== undefined && ['store-unreachable', 'store-failed'].includes(failureCode(first) ?? '');
-  return progress.reason === 'Restoring' || (isDown && sealKeys.state !== 'missing');
+  const isUndecided = spec.initFrom === undefined && (reason === 'BackupsFound' || reason === 'SourceUnusable');
+  return reason === 'Restoring' || ((isDown || isUndecided) && sealKeys.state !== 'missing');
 }
 
 /**
@@ -108,7 +118,7 @@ function asksDisks({ progress, searches: [first], sealKeys }: ObservedInit): boo
 function toOtherSet(ctx: ReadContext, seen: ObservedInit): InitPlan | undefined {
   const { members } = ctx.names;
   const { memberSet, emptySets: before = [] } = ctx.cluster.status?.initFrom ?? {};
-  if (memberSet !== members || !asksDisks(seen)) return undefined;
+  if (memberSet !== members || !asksDisks(ctx, seen)) return undefined;
   const emptySets = [...new Set([...before, members])];
   if (nextSet(ctx, seen.progress.backup, emptySets) === members) return undefined;
   return { act: 'discard', progress: seen.progress, sets: { emptySets } };
@@ -147,12 +157,22 @@ function withPlaceholder(ctx: ReadContext, seen: ObservedInit): InitPlan {
   if (failed !== undefined) return { act: 'discard', progress: failed };
   const onward = toOtherSet(ctx, seen);
   if (onward !== undefined) return onward;
-  if (progress.reason === 'Restoring') return { act: 'restore', progress };
+  if (progress.reason === 'Restoring') return restoreInItsVersion(ctx, seen);
   // The placeholder waits for the store: each new placeholder would take another volume.
-  if (asksDisks(seen) && seen.members.every(({ current }) => current)) return { act: 'start', progress };
+  if (asksDisks(ctx, seen) && seen.members.every(({ current }) => current)) return { act: 'start', progress };
   if (progress.reason === 'Searching' && sealKeys.state !== 'missing') return { act: 'start', progress };
   // The fix may be another seal key or version, which the placeholder could not take.
   return { act: 'discard', progress: pending(seen) };
+}
+
+/** Restores into the placeholder, or first replaces it by one with the version of the backup. */
+function restoreInItsVersion(ctx: ReadContext, { progress, members }: ObservedInit): InitPlan {
+  const version = earlierVersionOf(ctx, progress.backup);
+  const stored = ctx.cluster.status?.initFrom?.version;
+  const fits =
+    stored === version &&
+    (version === undefined || members.every(({ image }) => isSameRelease(image, firstImage(ctx))));
+  return { act: fits ? 'restore' : 'discard', progress, sets: { version } };
 }
 
 /** The state of the OpenBaoRestore, if there is one. */
@@ -188,10 +208,10 @@ export function dueSearches(ctx: ReadContext, { searches, restore, progress }: O
   const intervalOf = (search: StoreSearch): number => {
     // Another attempt would only delay the restore, or hide what it waits for.
     if (progress.backup !== undefined && mayFail(ctx, searches[0] ?? search, search)) return Infinity;
-    if (!search.run?.outcome?.succeeded)
-      return isNew && !isUnused(search) ? SEARCH_RETRY_MS.first : SEARCH_RETRY_MS.later;
+    if (foundBy(search) === undefined)
+      return isNew && !showsNoBackup(search) ? SEARCH_RETRY_MS.first : SEARCH_RETRY_MS.later;
     // The message names the latest backup for the user to choose.
-    return progress.reason === 'SourceInUse' ? SEARCH_RETRY_MS.later : Infinity;
+    return ['SourceInUse', 'BackupsFound'].includes(progress.reason) ? SEARCH_RETRY_MS.later : Infinity;
   };
   return searches.filter((search) => {
     const { problem, run } = search;

@@ -24,19 +24,22 @@ import {
   isChosen,
   isUnused,
   mayFail,
+  showsNoBackup,
   type StoreSearch,
 } from './search.ts';
 import { ownFolder, searchedFolder } from './state.ts';
 
-/** How far `spec.initFrom` is: a reason of its condition. */
+/** How far a cluster is with its first data: a reason of the condition `Initialized`. */
 export interface InitProgress {
   readonly reason: keyof typeof INIT_CONDITIONS.Initialized.reasons;
   readonly message: string;
   readonly backup?: FoundBackup | undefined;
-  /** The own folder, if it may have a later backup than `backup`. */
+  /** The folders that could not be searched, and may have a backup, or a later one than `backup`. */
   readonly unchecked?: string | undefined;
   /** The backups to choose from, if the wait ends once a user names one. `message` then has only the cause. */
   readonly choice?: InitChoice | undefined;
+  /** The version that has made the backup, if the spec has an older one. */
+  readonly neededVersion?: string | undefined;
   /** Whether the seal key will be needed too, and is missing. */
   readonly lacksSealKey?: boolean | undefined;
 }
@@ -52,13 +55,35 @@ export function initProgressOf(
   isKeyLoaded: boolean,
 ): InitProgress {
   const [first, ...others] = searches;
-  if (first === undefined) return { reason: 'StartedEmpty', message: 'spec.initFrom was removed' };
-  if (isUnused(first)) return progressOfUnusedSource(ctx, first, others, isKeyLoaded);
+  if (first === undefined) return { reason: 'StartedEmpty', message: 'the cluster starts without a backup, as chosen' };
+  if (showsNoBackup(first)) return progressOfUnusedSource(ctx, first, others, isKeyLoaded);
   const backup = foundBy(first);
   if (backup === undefined) return withKeyNote(ctx, unfinishedSource(ctx, first), keys);
 
   // Is it the right backup?
   const relevant = withoutFailedCopies(ctx, first, others);
+  const doubt = doubtAbout(ctx, backup, first, relevant);
+  if (doubt !== undefined) return withKeyNote(ctx, doubt, keys);
+
+  // Does a person want it?
+  const question = unlessChosen(ctx, first, relevant);
+  if (question !== undefined) return withKeyNote(ctx, { ...question, backup }, keys);
+
+  // Can this cluster start with it?
+  const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup);
+  const failed = relevant.filter((search) => foundBy(search) === undefined && !isUnused(search));
+  const unchecked = failed.map((search) => searchedFolder(ctx, search)).join(' and ') || undefined;
+  const message = `starting the first member for ${backup.key}`;
+  return { reason: 'Restoring', message, ...obstacle, backup, unchecked };
+}
+
+/** The wait while another backup may be the right one. */
+function doubtAbout(
+  ctx: ReadContext,
+  backup: FoundBackup,
+  first: StoreSearch,
+  relevant: readonly StoreSearch[],
+): InitProgress | undefined {
   const doubts = confirmsShutdown(ctx, first)
     ? relevant.map((latest) => backupAfterChoice(ctx, backup, latest))
     : [
@@ -67,18 +92,18 @@ export function initProgressOf(
         ...relevant.map((other) => discardedElsewhere(first, other)),
       ];
   const doubt = doubts.find((each) => each !== undefined);
-  if (doubt !== undefined) {
-    // Whichever doubt comes first, the choice is between all backups that the searches have found.
-    const choice = doubt.choice && (doubt.reason === 'SourceInUse' ? doubt.choice : choiceAmong(ctx, first, relevant));
-    return withKeyNote(ctx, { ...doubt, choice }, keys);
-  }
+  if (doubt?.choice === undefined || doubt.reason === 'SourceInUse') return doubt;
+  // Whichever doubt comes first, the choice is between all backups that the searches have found.
+  return { ...doubt, choice: choiceAmong(ctx, first, relevant) };
+}
 
-  // Can this cluster start with it?
-  const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup);
-  const failed = relevant.filter((search) => foundBy(search) === undefined && !isUnused(search));
-  const unchecked = failed.map((search) => searchedFolder(ctx, search)).join(' and ') || undefined;
-  const message = `starting the first member for ${backup.key}`;
-  return { reason: 'Restoring', message, ...obstacle, backup, unchecked };
+/** The wait without `spec.initFrom`. The same manifest may be meant for a rebuild, or for a second cluster. */
+function unlessChosen(ctx: ReadContext, first: StoreSearch, others: readonly StoreSearch[]): InitProgress | undefined {
+  if (ctx.spec.initFrom !== undefined || isChosen(ctx)) return undefined;
+  const says =
+    `${searchedFolder(ctx, first)} has backups of an earlier cluster. ` +
+    'If that still runs, shut it down, or give this one another spec.backup.target.pathPrefix';
+  return offerChoice('BackupsFound', says, choiceAmong(ctx, first, others));
 }
 
 /** A wait for a person to name a backup. */
@@ -155,7 +180,7 @@ function newerBackupIn(
   own: StoreSearch,
   isOptional: boolean,
 ): InitProgress | undefined {
-  if (isUnused(own)) return undefined;
+  if (showsNoBackup(own)) return undefined;
   const latest = foundBy(own);
   if (latest === undefined) {
     const open = unfinishedSearch(ctx, own);
@@ -203,7 +228,7 @@ function unfinishedSearch(ctx: ReadContext, search: StoreSearch): InitProgress {
   const cause = store + withoutStop(sentence(shown));
   return choice !== undefined || isAboutOneBackup(search, failure.code)
     ? offerChoice('SourceUnusable', cause, choice)
-    : { reason: 'SourceUnusable', message: `${cause}. ${whatSelects(ctx)}` };
+    : { reason: 'SourceUnusable', message: cause + whatSelects(ctx) };
 }
 
 /** Failures that do not show that a store is lost or empty. */
@@ -216,15 +241,16 @@ function isAboutOneBackup({ run }: StoreSearch, code: string): boolean {
   return run?.outcome?.report?.ambiguous === true;
 }
 
-/** Names the settings that lead to another store or backup. */
+/** A further sentence that names the settings which lead to another store or backup. */
 function whatSelects(ctx: ReadContext): string {
+  if (ctx.spec.initFrom === undefined && !isChosen(ctx)) return '';
   const { copies = [] } = ctx.spec.backup ?? {};
   const advice = [
     `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} ` +
       'selects the backup',
     ...(copies.length > 0 ? ['its field copy names another store'] : []),
   ];
-  return advice.join('; ');
+  return `. ${advice.join('; ')}`;
 }
 
 /** Notes that the seal key is missing too, so that a wait names everything that is missing at once. */
@@ -232,7 +258,9 @@ function withKeyNote({ spec }: ReadContext, progress: InitProgress, keys: SealKe
   // Without a backup, `ifNone: Initialize` needs no saved seal key.
   const hasBackup = (progress.choice?.candidates?.length ?? 0) > 0;
   const isNeeded = keys.state === 'missing' && (hasBackup || spec.initFrom?.ifNone === 'Fail');
-  return progress.reason === 'SourceUnusable' && isNeeded ? { ...progress, lacksSealKey: true } : progress;
+  return ['SourceUnusable', 'BackupsFound'].includes(progress.reason) && isNeeded
+    ? { ...progress, lacksSealKey: true }
+    : progress;
 }
 
 /** The state if the source never had a backup. A copy is not used unasked, since it may lack the latest backups. */
@@ -248,18 +276,35 @@ function progressOfUnusedSource(
     return `${copy === undefined ? 'spec.backup.target' : `copy ${copy}`} has ${foundBy(search)?.key ?? ''}`;
   });
   if (usable.length > 0) {
-    const message =
-      `${none}, but ${usable.join(', and ')}. Correct spec.initFrom.source: name a copy in its field copy, ` +
+    const fix =
+      '. Correct spec.initFrom.source: name a copy in its field copy, ' +
       "and leave the rest out for the cluster's own folder";
+    const message = `${none}, but ${usable.join(', and ')}${ctx.spec.initFrom === undefined ? '' : fix}`;
     return offerChoice('SourceUnusable', message, choiceAmong(ctx, first, others));
   }
-  const open = others.find((search) => !isUnused(search));
+  const open = others.find((search) => !showsNoBackup(search));
   if (open !== undefined) {
     const progress = unfinishedSearch(ctx, open);
     return { ...progress, choice: progress.choice && choiceAmong(ctx, first, others) };
   }
+  return withoutAnyBackup(ctx, [first, ...others], none, isKeyLoaded);
+}
+
+/** The state once no store has shown a backup. */
+function withoutAnyBackup(
+  ctx: ReadContext,
+  searches: readonly StoreSearch[],
+  none: string,
+  isKeyLoaded: boolean,
+): InitProgress {
+  const unchecked = searches.flatMap((search) => (isUnused(search) ? [] : searchedFolder(ctx, search))).join(' and ');
+  if (unchecked !== '') {
+    const message = `the credentials may not list the objects or versions in ${unchecked}, so the cluster starts EMPTY`;
+    return { reason: 'StartedEmpty', message, unchecked };
+  }
+  if (ctx.spec.initFrom === undefined) return { reason: 'StartedEmpty', message: none };
   const check = 'Check the bucket, pathPrefix, and the names of namespace and cluster';
-  if (ctx.spec.initFrom?.ifNone !== 'Initialize') {
+  if (ctx.spec.initFrom.ifNone !== 'Initialize') {
     const message = `${none}. ${check}. For a first installation, set spec.initFrom.ifNone: Initialize`;
     return { reason: 'NoBackup', message };
   }
@@ -303,12 +348,11 @@ function versionObstacle(
   const field = spec.image === undefined ? 'spec.version' : 'spec.image';
   const message = `${key} was made by OpenBao ${made}, but ${field} has ${version}`;
   const earlier = backupForVersion(earlierVersions, version);
-  if (earlier === undefined) return { reason: 'VersionTooOld', message: `${message}. Raise it to ${made} or later` };
   const loses = [LOST_BY_ROLLING_BACK];
-  const candidates = [namedCandidate(earlier.key, `the newest backup of ${earlier.version}`, { loses })];
-  return offerChoice('VersionTooOld', `${message}. Go back to an earlier backup, or raise it to ${made}`, {
-    candidates,
-  });
+  const choice = earlier && {
+    candidates: [namedCandidate(earlier.key, `the newest backup of ${earlier.version}`, { loses })],
+  };
+  return { reason: 'VersionTooOld', message, neededVersion: made, choice };
 }
 
 /** The wait while the old cluster may still run. */

@@ -1,11 +1,12 @@
 import { conditionMessage } from '../../../advice/advice.ts';
-import { adviceOnInitChoice } from '../../../advice/choices.ts';
-import { isInitProgressing } from '../../../api/cluster/init-from.ts';
+import { adviceOnInitWait } from '../../../advice/choices.ts';
+import { type InitWait, isInitProgressing } from '../../../api/cluster/init-from.ts';
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import type { Finding } from '../../../api/condition.ts';
 import { isTrue } from '../../../kube/conditions.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { pinnedImagesOf, pulledFindings } from '../../model/pinned-images.ts';
 import { NOT_STALLED } from '../member-findings.ts';
 import type { StatusUpdate } from '../status.ts';
 import type { ObservedInit } from './observe.ts';
@@ -14,7 +15,12 @@ import { type InitProgress, loadHint, neededKeys } from './progress.ts';
 import { initCondition, INITIALIZED, searchedFolder } from './state.ts';
 
 /** Reasons whose search is repeated. */
-const REPEATED: ReadonlySet<InitProgress['reason']> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
+const REPEATED: ReadonlySet<InitProgress['reason']> = new Set([
+  'SourceUnusable',
+  'NoBackup',
+  'SourceInUse',
+  'BackupsFound',
+]);
 
 /** Reasons with which the restore of the backup has begun. */
 const WITH_RESTORE: ReadonlySet<InitProgress['reason']> = new Set([
@@ -31,41 +37,47 @@ const WITH_RESTORE: ReadonlySet<InitProgress['reason']> = new Set([
 export function reportInit(ctx: ReadContext, seen: ObservedInit, plan: InitPlan, podless?: string): StatusUpdate {
   const isDone = plan.act === 'finish';
   const progress = steady(ctx, plan.progress);
-  const { reason, message: what, choice, lacksSealKey } = progress;
-  const problem = seen.members.find((member) => member.problem)?.problem ?? podless;
-  const cause =
-    problem === undefined || isDone ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
-  const message = messageOf(ctx, { ...progress, message: cause });
+  const { reason, message: what } = progress;
+  const problem = isDone ? undefined : problemOfMember(seen, podless);
+  const cause = problem === undefined ? withEmptyNote(ctx, reason, what) : `${what}; first member: ${problem}`;
+  const isBlocked = !isDone && !isInitProgressing(progress);
+  const wait = isBlocked ? waitIn(ctx, progress) : undefined;
+  const message = wait ? messageOf(ctx, reason, { ...wait, cause }) : cause;
   const own: Finding<'Initialized'> = {
     type: INITIALIZED,
     status: isDone ? 'True' : 'False',
     reason,
     message,
   };
-  const isBlocked = !isDone && !isInitProgressing(own);
   const ready = seen.members.filter((member) => member.ready).length;
   const found = foundIn(ctx, seen, plan);
+  const pinnedImages = pinnedImagesOf(ctx);
   return {
     fields: {
       members: `${ready}/${ctx.spec.replicas}`,
       replicas: seen.members.length,
       readyReplicas: ready,
       diskCheck: diskCheckAfter(ctx, plan),
+      pinnedImages: pinnedImages.length > 0 ? pinnedImages : undefined,
       initFrom: found && {
         ...found,
         ...setsIn(ctx, plan),
-        ...(choice && { awaitsChoice: true, cause: what, ...choice, lacksSealKey }),
+        ...wait,
       },
     },
-    findings: [own, ...standardFindings(seen, message, isBlocked)],
-    events: eventsFor(ctx, own, isBlocked),
+    findings: [own, ...standardFindings(seen, message, isBlocked), ...pulledFindings(ctx, pinnedImages)],
+    events: eventsFor(ctx, own, isBlocked, progress),
   };
 }
 
-/** The fields of `status.initFrom` about the sets of members. A cluster that starts empty has the usual names. */
+function problemOfMember({ members }: ObservedInit, podless: string | undefined): string | undefined {
+  return members.find(({ problem }) => problem)?.problem ?? podless;
+}
+
+/** The fields of `status.initFrom` about the first member. A cluster that starts empty has the usual one. */
 function setsIn({ cluster }: ReadContext, { progress, sets }: InitPlan): ClusterStatus['initFrom'] {
-  const { memberSet, emptySets } = { ...cluster.status?.initFrom, ...sets };
-  return progress.reason === 'StartedEmpty' ? {} : { memberSet, emptySets };
+  const { memberSet, emptySets, version } = { ...cluster.status?.initFrom, ...sets };
+  return progress.reason === 'StartedEmpty' ? {} : { memberSet, emptySets, version };
 }
 
 /**
@@ -75,13 +87,23 @@ function diskCheckAfter({ diskCheck }: ReadContext, { progress }: InitPlan): Clu
   return progress.reason === 'Restored' ? undefined : diskCheck;
 }
 
-/** The message of the conditions, which names everything that is missing at once. */
-function messageOf({ names, cluster }: ReadContext, { reason, message, choice, lacksSealKey }: InitProgress): string {
-  const cause = choice
-    ? conditionMessage(adviceOnInitChoice({ reason, message }, choice, cluster.metadata), names.namespace)
-    : message;
-  if (lacksSealKey !== true) return cause;
-  return `${cause}${choice ? '\n\n' : '. '}Secret ${names.unsealKey} is missing too. ${loadHint(names)}`;
+/** The fields of `status.initFrom` that say what a person can do about a wait. */
+function waitIn({ spec }: ReadContext, { message, choice, neededVersion, lacksSealKey }: InitProgress): InitWait {
+  return {
+    cause: message,
+    ...(choice && { awaitsChoice: true, ...choice }),
+    neededVersion,
+    lacksSealKey,
+    mayStartEmpty: spec.initFrom === undefined || undefined,
+  };
+}
+
+/** The message of the conditions during a wait, which names everything that is missing at once. */
+function messageOf({ names, cluster, spec }: ReadContext, reason: InitProgress['reason'], wait: InitWait): string {
+  const ways = adviceOnInitWait(reason, wait, { ...cluster.metadata, image: spec.image });
+  const said = ways.map((advice) => conditionMessage(advice, names.namespace));
+  if (wait.lacksSealKey === true) said.splice(1, 0, `Secret ${names.unsealKey} is missing too. ${loadHint(names)}`);
+  return said.join('\n\n');
 }
 
 /**
@@ -103,13 +125,19 @@ function steady(ctx: ReadContext, progress: InitProgress): InitProgress {
   const before = initCondition(ctx);
   const isSameSpec = before?.observedGeneration === ctx.cluster.metadata.generation;
   if (progress.reason !== 'Searching' || !isSameSpec || !REPEATED.has(before.reason)) return progress;
-  const { cause, candidates, moreCandidates, lacksSealKey } = ctx.cluster.status?.initFrom ?? {};
-  const choice = cause !== undefined && {
+  const {
+    cause = before.message,
+    awaitsChoice,
+    candidates,
+    moreCandidates,
+    lacksSealKey,
+  } = { ...ctx.cluster.status?.initFrom };
+  return {
+    reason: before.reason,
     message: cause,
-    choice: { candidates, moreCandidates },
+    choice: awaitsChoice ? { candidates, moreCandidates } : undefined,
     lacksSealKey,
   };
-  return { ...before, ...choice };
 }
 
 function standardFindings({ data }: ObservedInit, message: string, isBlocked: boolean): Finding[] {
@@ -131,12 +159,14 @@ function standardFindings({ data }: ObservedInit, message: string, isBlocked: bo
   ];
 }
 
-const NO_CHOICE = {
+const NO_WAIT = {
   awaitsChoice: undefined,
   cause: undefined,
   candidates: undefined,
   moreCandidates: undefined,
   lacksSealKey: undefined,
+  neededVersion: undefined,
+  mayStartEmpty: undefined,
 };
 
 /**
@@ -149,7 +179,7 @@ function foundIn(
 ): ClusterStatus['initFrom'] {
   const { reason, backup, unchecked } = progress;
   const before = ctx.cluster.status?.initFrom;
-  if (backup === undefined && WITH_RESTORE.has(reason)) return before && { ...before, ...NO_CHOICE };
+  if (backup === undefined && WITH_RESTORE.has(reason)) return before && { ...before, ...NO_WAIT };
   if (first === undefined || reason === 'HadData') return undefined;
   const location = searchedFolder(ctx, first);
   return {
@@ -163,11 +193,12 @@ function eventsFor(
   ctx: ReadContext,
   { reason, status, message: note }: Finding<'Initialized'>,
   isBlocked: boolean,
+  { unchecked }: InitProgress,
 ): EventDetails[] {
   if (initCondition(ctx)?.reason === reason || (status === 'False' && !isBlocked)) return [];
   return [
     {
-      type: isBlocked || isDoubtful(ctx, reason) ? 'Warning' : 'Normal',
+      type: isBlocked || unchecked !== undefined || isDoubtful(ctx, reason) ? 'Warning' : 'Normal',
       reason,
       action: 'Initialize',
       note,

@@ -12,7 +12,7 @@ import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { readSealKeyIds } from '../../model/secrets.ts';
 import { checkSecret, credentialsProblem } from '../backup/check-secrets.ts';
 import { type NamedSource, sourceInput, verifyArguments } from '../backup/source-job.ts';
-import { chosenKey, initSource, searchedFolder } from './state.ts';
+import { chosenKey, initSource, looksForBackups, searchedFolder } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
 const SEARCH_TTL_SECONDS = 3_600;
@@ -32,17 +32,17 @@ export interface StoreSearch extends NamedSource {
 }
 
 /**
- * The search in the source, followed by the searches in other stores that its result calls for. Empty without
- * `spec.initFrom`.
+ * The search in the source, followed by the searches in other stores that its result calls for. Empty for a cluster
+ * that does not look for backups.
  */
 export async function observeSearches(ctx: ReadContext): Promise<StoreSearch[]> {
-  const { names, spec } = ctx;
-  if (spec.initFrom === undefined) return [];
+  const { names } = ctx;
+  if (!looksForBackups(ctx)) return [];
   const named = initSource(ctx);
   const first = await observeSearch(ctx, named, names.search);
   const { key, before, asOf } = named.source;
   const mayBeOlderThanLatest = foundBy(first) !== undefined && (key ?? before ?? asOf) !== undefined;
-  const others = (isUnused(first) ? fallbackSources(ctx, named) : sourcesToCheckForNewer(ctx, first))
+  const others = (showsNoBackup(first) ? fallbackSources(ctx, named) : sourcesToCheckForNewer(ctx, first))
     .map((source) => ({ source, field: named.field }))
     .filter((other) => mayBeOlderThanLatest || searchedFolder(ctx, other) !== searchedFolder(ctx, named))
     .map((other, index) => observeSearch(ctx, other, `${names.search}-${index + 1}`));
@@ -131,6 +131,11 @@ export function isUnused({ run, problem }: StoreSearch): boolean {
   return problem === undefined && run?.outcome?.report?.unused === true;
 }
 
+/** Whether a search lets a cluster start empty: its location never had a backup, or may not be listed. */
+export function showsNoBackup(search: StoreSearch): boolean {
+  return isUnused(search) || (search.problem === undefined && search.run?.outcome?.report?.unlistable === true);
+}
+
 /** The search in one source, by the Job with this name. */
 export async function observeSearch(ctx: ReadContext, named: NamedSource, name: string): Promise<StoreSearch> {
   const { names, spec } = ctx;
@@ -139,10 +144,12 @@ export async function observeSearch(ctx: ReadContext, named: NamedSource, name: 
   const credentials = await checkSecret(ctx, credentialsField(named), target.credentialsSecretRef, (keys) =>
     credentialsProblem(target, keys),
   );
+  // Credentials that may only write are enough for backups, so only `spec.initFrom` insists on a listing.
+  const allowNone = spec.initFrom === undefined ? ['--allow-none'] : [];
   const manifest = {
     metadata: { name, namespace: names.namespace, labels: labelsOf(names.cluster, 'restore') },
     spec: {
-      ...executorJob({ ...input, isOffline: true }, ...verifyArguments(ctx, named)),
+      ...executorJob({ ...input, isOffline: true }, ...verifyArguments(ctx, named), ...allowNone),
       ttlSecondsAfterFinished: SEARCH_TTL_SECONDS,
     },
   };

@@ -1,4 +1,4 @@
-import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
+import { choiceAnnotation, NO_BACKUP } from '../../../api/cluster/init-from.ts';
 import { type Condition, findCondition } from '../../../api/condition.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import { targetUrl } from '../../../health/target.ts';
@@ -9,7 +9,7 @@ import { claimOf } from '../../model/volumes.ts';
 import { type NamedSource, sourceInput } from '../backup/source-job.ts';
 import { hasData } from '../seal-key/secret.ts';
 
-/** The condition of `spec.initFrom`. */
+/** The condition of a cluster's first data. */
 export const INITIALIZED = 'Initialized';
 
 /**
@@ -22,13 +22,23 @@ export const STARTING = 'starting';
 
 /** Whether a cluster still waits for its first data. One that has or ever had data never does. */
 export function awaitsData(ctx: ReadContext): boolean {
-  const { cluster, spec } = ctx;
+  const { sets, spec } = ctx;
   if (hasData(ctx)) return false;
   if (placeholderOf(firstVolume(ctx)) !== undefined) return true;
-  const condition = initCondition(ctx);
-  if (spec.initFrom === undefined) return condition?.status === 'False';
-  const mayBeEmpty = spec.initFrom.ifNone === 'Initialize' && condition?.reason === 'StartedEmpty';
-  return !mayBeEmpty || cluster.status?.initFrom?.location !== searchedFolder(ctx, initSource(ctx));
+  // Without `spec.initFrom`, the search only comes before the first member.
+  const hasBegun = spec.initFrom === undefined && sets.active !== undefined;
+  return hasBegun || !looksForBackups(ctx) ? initCondition(ctx)?.status === 'False' : !hasFoundNone(ctx);
+}
+
+/** Whether a search of the present location has allowed an empty start. */
+function hasFoundNone(ctx: ReadContext): boolean {
+  const mayBeEmpty = ctx.spec.initFrom?.ifNone !== 'Fail' && initCondition(ctx)?.reason === 'StartedEmpty';
+  return mayBeEmpty && ctx.cluster.status?.initFrom?.location === searchedFolder(ctx, initSource(ctx));
+}
+
+/** Whether a new cluster looks for backups before it starts: it has a store, and nobody has chosen an empty start. */
+export function looksForBackups(ctx: ReadContext): boolean {
+  return (ctx.spec.initFrom ?? ctx.spec.backup) !== undefined && choiceOf(ctx) !== NO_BACKUP;
 }
 
 /** The stored condition {@link INITIALIZED}. */
@@ -52,7 +62,12 @@ export function placeholderOf(volume: Stored<PersistentVolumeClaim> | undefined)
 }
 
 /** Key of the backup that the {@link choiceAnnotation} names. */
-export function chosenKey({ cluster: { metadata } }: ReadContext): string | undefined {
+export function chosenKey(ctx: ReadContext): string | undefined {
+  const choice = choiceOf(ctx);
+  return choice === NO_BACKUP ? undefined : choice;
+}
+
+function choiceOf({ cluster: { metadata } }: ReadContext): string | undefined {
   return metadata.annotations?.[choiceAnnotation(metadata)];
 }
 

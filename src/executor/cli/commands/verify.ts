@@ -33,6 +33,7 @@ export const verifyCommand: Command = {
     BEFORE,
     WITHOUT_MANIFEST,
     { flags: '--all', description: 'verify every backup, and continue after a damaged one' },
+    { flags: '--allow-none', description: 'succeed if no backup can be seen, as for a new cluster', isHidden: true },
   ],
   examples: [
     { comment: 'Verify the latest backup', command: 'backup-executor verify --config bao.yaml' },

@@ -70,10 +70,10 @@ function nextStep(
 ): readonly [text: string, step: Action] {
   const status = action('status', { cluster: names.cluster });
   if (cluster === undefined) {
-    const data = hasData ? 'It takes up its volumes.' : 'It starts from a backup only with spec.initFrom.';
+    const data = hasData ? 'It takes up its volumes.' : 'It looks for its backups.';
     return [`The OpenBaoCluster ${names.cluster} does not exist yet. ${data} Apply it, then see:`, status];
   }
-  if (!hasData) return beforeData(names.cluster, verified, spec?.paused === true);
+  if (!hasData) return beforeData(cluster, verified, spec?.paused === true);
   // Restart empty members too: one that started with a wrong key looks the same.
   const sealed = members.filter((member) => member.sealed === true).map(({ pod }) => pod);
   if (!verified) return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
@@ -88,9 +88,14 @@ function nextStep(
   return ['It opens the data: members can restart, and backups can be restored.', status];
 }
 
-function beforeData(cluster: string, verified: boolean, isPaused: boolean): readonly [text: string, step: Action] {
+function beforeData(
+  { metadata: { name: cluster }, status: { initFrom } = {} }: NonNullable<SealKeyState['cluster']>,
+  verified: boolean,
+  isPaused: boolean,
+): readonly [text: string, step: Action] {
   const status = action('status', { cluster });
   if (isPaused) return ['The cluster is paused: the operator continues only once you resume it. See:', status];
+  if (initFrom?.awaitsChoice === true) return ['The cluster still waits for you to choose its backup. See:', status];
   const wait = action('waitUntilReady', { cluster });
   return verified
     ? ['The operator restores the backup now, unless status shows another obstacle:', wait]
@@ -124,7 +129,7 @@ export function loadFailure(refusal: LoadRefusal, state: SealKeyState, { keys, s
       return failure(
         `${source} has the key ${digestOf(keys.key)}, but the key ${refusal.current} was loaded before, ` +
           `and nothing shows yet which one ${cluster} needs`,
-        'Nothing was changed. With spec.initFrom, repeat once status asks for this key. ' +
+        'Nothing was changed. Repeat once status asks for this key. ' +
           `Or, if the earlier file was wrong and you still have it, delete Secret ${unsealKey} first.`,
       );
     case 'KeyNotNeeded':

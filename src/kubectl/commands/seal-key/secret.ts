@@ -91,7 +91,7 @@ function write(
     if (!isRefusal(error, 'AlreadyExists')) throw error;
     throw error.with({
       message: `Secret ${name} was created while this command ran, so the key was not loaded`,
-      hint: 'The operator generates a key for a new cluster without spec.initFrom. Run this command again.',
+      hint: 'The operator generates a key for a new cluster that starts empty. Run this command again.',
     });
   });
 }

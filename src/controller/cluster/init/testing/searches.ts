@@ -1,3 +1,4 @@
+import { DEFAULT_OPENBAO_VERSION } from '../../../../api/cluster/spec.ts';
 import { merge } from '../../../../api/testing/examples.ts';
 import { Job, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
@@ -5,6 +6,7 @@ import { digestOf } from '../../../../seal-keys/keys.ts';
 import { endJob } from '../../../testing/end-job.ts';
 import { OperatorFixture } from '../../../testing/operator-fixture.ts';
 import { PLACEHOLDER_MOUNT } from '../placeholder.ts';
+import { CHOSEN_BACKUP } from './waiting.ts';
 
 /** A cluster that starts from its own folder. */
 export const SPEC = { backup: { schedule: '0 3 * * *', target: { bucket: 'backups' } }, initFrom: {} };
@@ -15,12 +17,17 @@ export const BACKUP = {
   key: KEY,
   sealKeyId: digestOf('key'),
   started: '2026-12-18T03:00:00Z',
-  openbaoVersion: '2.6.2',
+  openbaoVersion: DEFAULT_OPENBAO_VERSION,
 };
 
 /** Changes the OpenBaoCluster by a merge patch, as a user does. */
 export function change(kube: OperatorFixture, fields: object): void {
   kube.api.patch(OpenBaoClusters, { namespace: kube.namespace, name: 'bao' }, fields);
+}
+
+/** Lets a new cluster start without looking for backups. */
+export function chooseEmptyStart(kube: OperatorFixture): void {
+  change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: 'none' } } });
 }
 
 /** Reconciles until the search for the present state exists, and ends it. */
