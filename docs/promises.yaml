@@ -173,6 +173,7 @@ KEYFILE-3: A key file is read as people save it, or is refused without showing a
 KEYFILE-4: The executor opens a backup with those keys of a key file that it needs.
 KEYFILE-5: status prints the command for each disaster that it can see.
 KEYFILE-6: The recovery card takes the key file, and has the way back into Kubernetes and the choice of a backup.
+KEYFILE-7: Until a generated seal key is saved, status needs attention and BackupRestorable is False, and while a backup needs that key its Secret outlasts the deletion of the namespace.
 ROTATE-1: After a rotation the old key neither logs in nor unseals a new backup.
 ROTATE-2: A rotation that is interrupted after any write continues, and members then start without the old key.
 ROTATE-3: A backup from before or during a rotation is restored with its own key, and the cluster returns to the current one.

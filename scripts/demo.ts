@@ -24,6 +24,8 @@ async function startOver(shell: Shell): Promise<void> {
   // A killed Helm leaves a record that blocks every later one.
   const pending = 'owner=helm,name=openbao-operator,status in (pending-install,pending-upgrade)';
   await shell(`kubectl delete secret --namespace=openbao-system --selector='${pending}'`);
+  // An interrupted run may have left a seal key that was not saved.
+  await shell(`kubectl openbao seal-key save --file="$SAFE_PLACE/earlier.yaml" || true`);
   await shell(`kubectl delete namespace --selector=${MARK} --timeout=5m`);
   await shell(
     `kubectl create namespace ${NAMESPACE} --dry-run=client --output=yaml |

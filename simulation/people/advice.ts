@@ -29,6 +29,7 @@ const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
   ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words))],
   ['kubectl openbao recover', recoverEngine],
   ['kubectl openbao seal-key load', ({ site }, words) => site.plugin(['seal-key', 'load', ...words])],
+  ['kubectl openbao seal-key save', saveSealKey],
   ['kubectl openbao backup', ({ site }) => site.backUp()],
   ['kubectl openbao doctor', ({ site }) => site.plugin(['doctor'])],
   ['kubectl annotate', annotate],
@@ -80,6 +81,12 @@ export function wantedBackup({ site, model }: InKubernetes): string | undefined 
  */
 function withSource(scene: InKubernetes, words: readonly string[]): string[] {
   return [words.find((word) => word.startsWith('--backup=')) ?? `--backup=${wantedBackup(scene) ?? ''}`];
+}
+
+/** Saves the seal keys in a new file. */
+export async function saveSealKey({ site }: InKubernetes): Promise<void> {
+  await site.plugin(['seal-key', 'save', `--file=${site.keys.nextPath()}`]);
+  site.keys.collect();
 }
 
 async function recoverEngine(scene: InKubernetes, words: readonly string[]): Promise<void> {

@@ -217,8 +217,6 @@ function commandsWith(flags: readonly string[]) {
       kubectl`openbao roll-back ${cluster} ${{ backup, 'skip-backup': skipBackup }}`,
 
     // Seal keys
-    saveSealKey: ({ cluster, file = 'FILE' }: OfAnyCluster & { file?: string }) =>
-      kubectl`openbao seal-key save ${cluster} ${{ file }}`,
     forgetSealKeyWasLoaded: ({ secret }: { secret: string }) => kubectl`annotate secret ${secret} ${LOADED}-`,
     rotateSealKey: ({ cluster }: OfAnyCluster) => kubectl`openbao seal-key rotate ${cluster}`,
 

@@ -37,6 +37,7 @@ import { adviceOnRestores, hintOnRefusal, hintOnRestore } from './on-restores.ts
 import {
   adviceOnRotation,
   adviceOnSealKey,
+  adviceOnUnsavedKey,
   hintOnEarlierSealKeys,
   stalledBySealKey,
   unfinishedRotation,
@@ -81,6 +82,7 @@ export function attentionFor(subject: Subject): Advice[] {
     ...adviceOnCondition(conditionOf(subject, 'CertificatesValid', 'False'), subject),
     ...adviceOnCondition(conditionOf(subject, 'SelfInitApplied', 'False'), subject),
     ...adviceOnRestores(subject),
+    ...(sealKey.length === 0 ? adviceOnUnsavedKey(subject) : []),
   ];
   return makesNoBackup(subject) ? advice.map(withoutBackUp) : advice;
 }

@@ -238,7 +238,7 @@ export function adviceOnLoss(subject: Subject): Advice[] {
 /** Advice on rehearsals that fail, unless other advice has their cause. */
 export function adviceOnRehearsals(subject: Subject): Advice[] {
   const restorable = conditionOf(subject, 'BackupRestorable', 'False');
-  if (restorable?.reason === 'SealKeyMissing') return [];
+  if (restorable?.reason === 'SealKeyMissing' || restorable?.reason === 'SealKeyNotSaved') return [];
   if (conditionOf(subject, 'BackupHealthy')?.reason === 'BackupMissing') return [];
   return adviceOnCondition(restorable, subject).map(({ says, actions }) => ({
     says: `Backups may not be restorable: ${says}`,

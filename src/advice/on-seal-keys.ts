@@ -3,7 +3,7 @@ import type { RotationStatus } from '../api/cluster/unseal-rotation.ts';
 import type { Condition } from '../api/condition.ts';
 import { isInherited } from '../health/history.ts';
 import { namesOf } from '../model/names.ts';
-import { missingSealKey } from '../seal-keys/keys.ts';
+import { hasUnsavedKey, KEY_NOT_SAVED, keyFileOf, missingSealKey } from '../seal-keys/keys.ts';
 import { isFinal } from '../seal-keys/rotation.ts';
 import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
@@ -33,6 +33,18 @@ export function adviceOnSealKey(subject: Subject): Advice[] {
   const fromMember = action('loadSealKey', { cluster });
   // Members may have received the wrong seal key too.
   return [{ says, actions: hasWrongKey ? [fromMember, fromFile] : [fromMember] }];
+}
+
+/** Advice on a seal key that only the cluster has. The Secret takes precedence over the condition, which may lag. */
+export function adviceOnUnsavedKey(subject: Subject): Advice[] {
+  const {
+    sealKeys,
+    names: { cluster },
+  } = subject;
+  const isReported = conditionOf(subject, 'BackupRestorable')?.reason === 'SealKeyNotSaved';
+  const isUnsaved = typeof sealKeys === 'object' ? hasUnsavedKey(sealKeys) : isReported;
+  const save = action('saveSealKey', { cluster, file: keyFileOf(cluster) });
+  return isUnsaved ? [{ says: `${KEY_NOT_SAVED}:`, actions: [save] }] : [];
 }
 
 /** The way on if no file opens the disks, such as those of a cluster whose generated key was never saved. */

@@ -69,7 +69,7 @@ export const BACKUP_CONDITIONS = {
   BackupRestorable: {
     description:
       'Whether a [rehearsal](../back-up/rehearsals.md) has restored a recent backup. ' +
-      'Only with `spec.backup.rehearsal`.',
+      'It is also `False` until the seal key is saved.',
     reasons: {
       Opened: 'A sandbox has unsealed a backup with the current seal key.',
       NotOpened:
@@ -86,6 +86,7 @@ export const BACKUP_CONDITIONS = {
       RehearsalFailed:
         'The last rehearsal failed. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
       SealKeyMissing: 'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
+      SealKeyNotSaved: 'Only the Kubernetes cluster has the seal key. [Save it](../run/seal-key.md#save-it).',
       AuditDeviceMisfit:
         'No member could lead with the [audit devices](../outage/restore.md#audit-devices) of the latest ' +
         'backup and the present spec. ' +

@@ -7,7 +7,7 @@ import { sentence } from '../base/failure.ts';
 import { formatDuration } from '../base/units.ts';
 import type { AuditSetUp } from '../model/audit-fit.ts';
 import type { ClusterPlace } from '../model/names.ts';
-import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
+import { hasUnsavedKey, howToSave, KEY_NOT_SAVED, missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { latestAuditMisfit } from './backup-audit.ts';
 import { type BackupStatus, latestBackupBytes } from './history.ts';
 import { type JobOutcome, problemOf } from './job-outcome.ts';
@@ -117,6 +117,7 @@ export function restorableFinding(
     unusableBackup(status),
     because('AuditDeviceMisfit', seen.auditSetUp && latestAuditMisfit(status, seen.auditSetUp)),
     because('TooOld', seen.isPaused ? undefined : overdue(status, rehearsal, seen.now)),
+    unsavedKey(seen.names, seen.sealKeys),
   ].find((found) => found !== undefined);
   if (obstacle !== undefined) return { type, status: 'False', ...obstacle };
   const uncovered = whyNotCovered(status, seen.sealKeys);
@@ -124,6 +125,11 @@ export function restorableFinding(
   return level < OPENED
     ? { type, status: 'Unknown', reason: 'NotOpened', message: message + lastOpened(status) }
     : { type, status: 'True', reason: 'Opened', message };
+}
+
+/** The reason of `BackupRestorable` that needs no rehearsal: a loss of the cluster would take the seal key with it. */
+export function unsavedKey(names: ClusterPlace, keys: SealKeys): ReturnType<typeof because> {
+  return because('SealKeyNotSaved', hasUnsavedKey(keys) ? `${KEY_NOT_SAVED}:\n${howToSave(names)}` : undefined);
 }
 
 function lastOpened({ openedWithKeys: last }: BackupStatus): string {

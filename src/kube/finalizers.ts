@@ -19,7 +19,7 @@ export async function removeFinalizer(
     object,
     name,
   }: { readonly kind: Kind<KubeObject>; readonly object: Stored<KubeObject>; readonly name: string },
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<void> {
   if (!hasFinalizer(object, name)) return;
   const { resourceVersion, finalizers = [] } = object.metadata;

@@ -82,6 +82,7 @@ export interface SharedKubectlCommands {
   readonly acceptBackup: (given: { readonly cluster: string; readonly backup: string }) => string;
   /** Loads a seal key for a cluster. Without `fromFile`, the plugin takes the seal key from a running member. */
   readonly loadSealKey: (given: OfAnyCluster & { readonly fromFile?: boolean; readonly add?: boolean }) => string;
+  readonly saveSealKey: (given: OfAnyCluster & { readonly file?: string }) => string;
   readonly listVariables: (given: { readonly cronJob: string }) => string;
   readonly removeVariable: (given: { readonly cronJob: string }) => string;
 }
@@ -116,6 +117,7 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     loadSealKey: ({ cluster, fromFile, add }) =>
       kubectl`openbao seal-key load ${fromFile ? 'FILE' : undefined} ${{ for: cluster, add }}`,
+    saveSealKey: ({ cluster, file = 'FILE' }) => kubectl`openbao seal-key save ${cluster} ${{ file }}`,
     listVariables: ({ cronJob }) => kubectl`set env cronjob/${cronJob} --list`,
     removeVariable: ({ cronJob }) => kubectl`set env cronjob/${cronJob} NAME-`,
   };

@@ -9,6 +9,8 @@ import type { ClusterPlace } from '../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
 import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './rotation.ts';
+import { unsavedKeys } from './saved.ts';
+import { foreignKeyField } from './state.ts';
 
 export { digestOf, LOADED, RETIRED_PREFIX };
 
@@ -110,19 +112,47 @@ export type SealKeys =
   | { readonly state: 'elsewhere' }
   /** The Secret of a static seal is gone or empty. */
   | { readonly state: 'missing' }
-  | { readonly state: 'present'; readonly ids: readonly string[] };
+  | { readonly state: 'present'; readonly ids: readonly string[]; readonly isUnsaved?: true };
 
 /**
  * The seal keys of a cluster.
  * @param secret the Secret of its seal key, if that exists
+ * @param ofBackups the IDs of the keys that its backups need
  */
-export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined): SealKeys {
+export function sealKeysOf(
+  spec: ClusterSpec,
+  secret: Stored<Secret> | undefined,
+  ofBackups: readonly string[] = [],
+): SealKeys {
   if (spec.external !== undefined || spec.unseal.type !== 'static') return { state: 'elsewhere' };
   const key = secret && sealKeyIn(secret);
   if (secret === undefined || key === undefined) return { state: 'missing' };
   const ids = [...availableKeys(spec, secret, digestOf(key)), ...usableRetiredKeys(spec, secret)];
-  return { state: 'present', ids: [...new Set(ids)] };
+  const isUnsaved = unsavedKeysInUse(spec, secret, ofBackups).length > 0;
+  return { state: 'present', ids: [...new Set(ids)], ...(isUnsaved && { isUnsaved }) };
 }
+
+/** The IDs of the keys that only the cluster has, and that its data or its backups need. */
+export function unsavedKeysInUse(spec: ClusterSpec, secret: Stored<Secret>, ofBackups: readonly string[]): string[] {
+  const current = foreignKeyField(spec) === undefined ? keyIdIn(secret) : undefined;
+  return unsavedKeys(secret).filter((id) => id === current || ofBackups.includes(id));
+}
+
+/** Whether the data or a backup needs a key that only the cluster has. */
+export const hasUnsavedKey = (keys: SealKeys): boolean => keys.state === 'present' && keys.isUnsaved === true;
+
+/** What {@link hasUnsavedKey} means, and what to do. */
+export const KEY_NOT_SAVED =
+  'only this Kubernetes cluster has the seal key, and no backup or disk opens without it. ' +
+  'Save it, and keep the file elsewhere';
+
+/** The command that saves the seal keys of a cluster. */
+export function howToSave({ cluster, namespace }: ClusterPlace): string {
+  return sharedKubectlCommands(shellWords({ namespace })).saveSealKey({ cluster, file: keyFileOf(cluster) });
+}
+
+/** The name that is suggested for the key file of a cluster. */
+export const keyFileOf = (cluster: string): string => `${cluster}-seal-key.yaml`;
 
 /** The command that puts a seal key into a cluster. */
 export function howToLoad(

@@ -47,7 +47,11 @@ export function keysOfSecret({ secret, needed, names }: SealKeyState): FoundSeal
 }
 
 /** The IDs of the keys that the cluster's backups need, as far as its status has them. */
-export function keysOfBackups({ cluster }: Pick<SealKeyState, 'cluster'>): string[] {
+export function keysOfBackups({
+  cluster,
+}: {
+  readonly cluster?: Pick<OpenBaoCluster, 'status'> | undefined;
+}): string[] {
   const { lastSuccess, sealKeys = [] } = cluster?.status?.backup ?? {};
   const ids = [lastSuccess?.sealKeyId, lastSuccess?.rootSealKeyId, ...sealKeys.map(({ id }) => id)];
   return [...new Set(ids)].filter((id) => id !== undefined);

@@ -14,6 +14,7 @@ import type { NamespaceAccess } from './access.ts';
 import { CPU_SHARE } from './cpu-share.ts';
 import { ForwardedOpenBao } from './forwarded-openbao.ts';
 import type { PortForward } from './port-forward.ts';
+import { markKeysSaved } from './seal-keys.ts';
 
 /** `spec` as users write it. */
 export type SpecInput = Partial<input<typeof clusterSpecSchema>>;
@@ -56,9 +57,10 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
     return ManagedCluster.reach(space, name, given.replicas ?? 3);
   }
 
-  /** Resolves when a cluster that was applied is ready. */
+  /** Resolves when a cluster that was applied is ready, and its seal key counts as saved. */
   static async reach(space: NamespaceAccess, name: string, replicas: number): Promise<ManagedCluster> {
     await untilCondition(space, name, { type: 'Ready', status: 'True' });
+    await markKeysSaved(space.client, space.name);
     return ManagedCluster.attach(space, name, replicas);
   }
 

@@ -5,6 +5,7 @@ import type { KubeClient } from '../../../src/kube/client.ts';
 import { Namespace } from '../../../src/kube/kinds.ts';
 import { NamespaceAccess, newClient } from './access.ts';
 import { keepEvidence } from './evidence.ts';
+import { markKeysSaved } from './seal-keys.ts';
 
 /** Options of a test namespace. */
 export interface NamespaceOptions {
@@ -46,7 +47,10 @@ export class TestNamespace extends NamespaceAccess {
       process.stderr.write(`\nA test has failed. What was in its namespace ${this.name}: ${folder}\n`);
     }
     // Kubernetes finishes the deletion in the background.
-    if (!process.env.KEEP) await this.client.delete(Namespace, { name: this.name });
+    if (!process.env.KEEP) {
+      await markKeysSaved(this.client, this.name);
+      await this.client.delete(Namespace, { name: this.name });
+    }
     await super[Symbol.asyncDispose]();
   }
 }
@@ -60,5 +64,6 @@ async function makeRoom(client: KubeClient, name: string): Promise<void> {
       `the namespace ${name} was not created by the tests, which need its name: delete it if it is not in use`,
     );
   }
+  await markKeysSaved(client, name);
   await run('kubectl', ['delete', 'namespace', name, '--ignore-not-found', '--timeout=300s']);
 }

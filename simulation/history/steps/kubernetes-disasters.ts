@@ -1,7 +1,10 @@
 import * as fc from 'fast-check';
+import { choiceAnnotation, NO_BACKUP } from '../../../src/api/cluster/init-from.ts';
 import { Namespace, type PersistentVolume, Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import type { InKubernetes } from '../../model/scene.ts';
+import { saveSealKey } from '../../people/advice.ts';
 import { claimsOf, createAgain, deleteClaims, untilGone } from '../../people/deletions.ts';
 import { free, leaveFolders, setReclaimPolicy, volumesOf } from '../../people/disks.ts';
 import type { KubernetesSite } from '../../world/kubernetes-site.ts';
@@ -12,6 +15,27 @@ const step = stepsFor<KubernetesSite>();
 
 async function loadKey({ site }: InKubernetes): Promise<void> {
   await site.plugin(['seal-key', 'load', site.keys.fileAtHand ?? '', `--for=${CLUSTER}`]);
+}
+
+/** Deletes the namespace. If the seal key holds that up, the person saves it, and the result says so. */
+async function deleteNamespace(scene: InKubernetes): Promise<string> {
+  const { api } = scene.site.kubernetes;
+  const find = (): unknown => api.get(Namespace, { name: NAMESPACE });
+  api.delete(Namespace, { name: NAMESPACE });
+  await untilGone(scene, find);
+  if (find() === undefined) return '';
+  await saveSealKey(scene);
+  await untilGone(scene, find);
+  return ' It goes once the seal key is saved.';
+}
+
+/** Tells a cluster without `initFrom` to start without a backup, and says so. */
+function startEmpty({ site }: InKubernetes): string {
+  const { metadata } = site.resource ?? {};
+  if (site.cluster.hasInitFrom || metadata === undefined) return '';
+  const annotations = { [choiceAnnotation(metadata)]: NO_BACKUP };
+  site.kubernetes.api.patch(OpenBaoClusters, metadata, { metadata: { annotations } });
+  return ' They choose an empty start.';
 }
 
 /**
@@ -75,9 +99,10 @@ export const KUBERNETES_DISASTER_STEPS = [
       keepsVolumes: fc.boolean(),
       loadsKey: oneOf('after', 'before', 'later'),
       losesDisk: oneOf(-1, -1, 0, 1),
+      waits: fc.boolean(),
       returns: oneOf<Return>('all', 'last', 'retired', 'folders'),
     },
-    async run(scene, { keepsVolumes, loadsKey, losesDisk, returns }) {
+    async run(scene, { keepsVolumes, loadsKey, losesDisk, returns, waits }) {
       const { world, site, model } = scene;
       const { api } = site.kubernetes;
       const ofClaims = volumesOf(scene).filter(({ status }) => status?.phase === 'Bound');
@@ -89,13 +114,13 @@ export const KUBERNETES_DISASTER_STEPS = [
       model.isDataGone = true;
       model.forgetDecisions();
       model.hasKeptDisks ||= keepsVolumes;
-      api.delete(Namespace, { name: NAMESPACE });
-      await untilGone(scene, () => api.get(Namespace, { name: NAMESPACE }));
+      const saved = await deleteNamespace(scene);
       await world.clock.run(1_000);
       const how = bringBack(scene, last, returns);
       api.create(Namespace, { metadata: { name: NAMESPACE } });
       if (loadsKey === 'before') await loadKey(scene);
       site.apply();
+      const empty = waits ? '' : startEmpty(scene);
       if (loadsKey === 'after') await site.settle().then(() => loadKey(scene));
       const kept = `, but its volumes${lost.length === 0 ? '' : ` except that of member ${losesDisk}`} are kept${how}`;
       const key = {
@@ -103,7 +128,7 @@ export const KUBERNETES_DISASTER_STEPS = [
         after: 'applies the manifest, and loads the key',
         later: 'applies the manifest',
       };
-      return `The namespace is lost${keepsVolumes ? kept : ''}. A person ${key[loadsKey]}.`;
+      return `The namespace is lost${keepsVolumes ? kept : ''}.${saved} A person ${key[loadsKey]}.${empty}`;
     },
   }),
   step('createAgain', {

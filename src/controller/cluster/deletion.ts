@@ -14,6 +14,7 @@ import { isOwnedBy, type Kind, type KubeObject, type Stored } from '../../kube/o
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { isPartOf, memberNames, memberSets, namesOf, selectorOf, volumeOf } from '../../model/names.ts';
+import { deleteKeySecret } from '../../seal-keys/saved.ts';
 import type { Operator } from '../model/operator.ts';
 import { keptSecretNames } from './kept-secrets.ts';
 import { isDeletedByRollBack } from './roll-back.ts';
@@ -117,8 +118,9 @@ async function deleteData({ client }: Operator, cluster: Cluster, signal: AbortS
   for (const [kind, all] of kinds) {
     for (const name of all) {
       const object = await client.get(kind, { namespace: names.namespace, name }, signal);
-      if (object !== undefined && belongsTo(cluster, object))
-        await client.delete(kind, object.metadata, { uid: object.metadata.uid }, signal);
+      if (object === undefined || !belongsTo(cluster, object)) continue;
+      if (kind === Secret) await deleteKeySecret(client, object, signal);
+      else await client.delete(kind, object.metadata, { uid: object.metadata.uid }, signal);
     }
   }
 }

@@ -2,8 +2,9 @@ import { matches } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
-import { type ClusterNames, KEPT, labelsOf, selectorOf } from '../../model/names.ts';
+import { type ClusterNames, KEPT, labelsOf } from '../../model/names.ts';
 import { nextKeyName } from '../../seal-keys/rotation.ts';
+import { isOwnSecret } from '../../seal-keys/saved.ts';
 import type { ClusterContext } from '../model/context.ts';
 
 /** The Secrets that stay or go with the volumes. */
@@ -21,13 +22,9 @@ export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored
   if (secret === undefined) return undefined;
   const { labels, annotations, ownerReferences: owners = [] } = secret.metadata;
   const wanted = ownershipOf(ctx);
-  // A copied Secret has another cluster's name, and `sed` may have changed its managed-by label.
-  const isMade = matches(labels, {
-    ...selectorOf(ctx.names.cluster, 'server'),
-    'app.kubernetes.io/instance': undefined,
-  });
   const isElsewhere = owners.some(({ kind }) => kind !== ctx.cluster.kind);
-  if (!isMade || isElsewhere || matches({ labels, annotations, ownerReferences: owners }, wanted)) return secret;
+  if (!isOwnSecret(secret) || isElsewhere || matches({ labels, annotations, ownerReferences: owners }, wanted))
+    return secret;
   return ctx.secrets.learn(await client.patch(Secret, ref, { metadata: wanted }, ctx.signal));
 }
 

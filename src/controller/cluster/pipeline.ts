@@ -14,6 +14,7 @@ import { planCluster } from './plan.ts';
 import { requireStartableConfiguration } from './refused-settings.ts';
 import { clusterReport } from './report.ts';
 import { RECHECK_INTERVAL_MS, requeueAfter } from './requeue.ts';
+import { keepUnsavedKey } from './seal-key/keep.ts';
 import { findServiceProblem } from './service-check.ts';
 import { writeStatus } from './status.ts';
 
@@ -55,6 +56,7 @@ async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promi
       ...(old?.findings ?? []),
     ],
   });
+  await keepUnsavedKey(ctx, status);
   if (done.members) ctx.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
   return requeueAfter(reconciled, report, status);
 }

@@ -4,6 +4,7 @@ import { textIn } from '../../kube/secret-value.ts';
 import { servedCaSecretOf } from '../../model/names.ts';
 import { previousKeyId, sealKeyIn, type SealKeys, sealKeysOf } from '../../seal-keys/keys.ts';
 import type { Rotation } from '../../seal-keys/rotation.ts';
+import { keysOfBackups } from '../../seal-keys/state.ts';
 import type { ReadContext } from './context.ts';
 
 /** What the other steps need from a cluster's Secrets. */
@@ -76,8 +77,8 @@ export async function readSealKeyIds(ctx: SecretSource): Promise<readonly string
 }
 
 /** The seal keys that a restore would have. */
-export async function readSealKeys(ctx: SecretSource): Promise<SealKeys> {
-  return sealKeysOf(ctx.spec, await readSealSecret(ctx));
+export async function readSealKeys(ctx: SecretSource & Partial<Pick<ReadContext, 'cluster'>>): Promise<SealKeys> {
+  return sealKeysOf(ctx.spec, await readSealSecret(ctx), keysOfBackups(ctx));
 }
 
 /** The certificate and key in a Secret; undefined where one of them is missing or empty. */

@@ -2,13 +2,17 @@ import type { Command } from 'commander';
 import { action, commandForUser, commandOf } from '../../advice/actions.ts';
 import type { HelpText } from '../../base/help.ts';
 import { sentences, warning, type Words, words } from '../../base/words.ts';
+import { hasFinalizer } from '../../kube/finalizers.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { keyFileOf } from '../../seal-keys/keys.ts';
+import { NOT_SAVED } from '../../seal-keys/saved.ts';
 import { type Access, flagsTo, type ReadOnlyClient } from '../connection/access.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { describeClusters } from '../render/cluster-table.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterStates } from '../state/cluster-state.ts';
 import { findCluster, listClusters, OTHER_NAMESPACES_HINT } from '../state/find-cluster.ts';
+import { listKeptKeys } from '../state/kept-keys.ts';
 import { clusterCommand, type Context } from './context.ts';
 import { type OperatorFlags, operatorNamespaceOption } from './flags.ts';
 import { listRollBacks } from './roll-back/record.ts';
@@ -36,7 +40,11 @@ export function statusCommand({ connect, output, process, log }: Context): Comma
     .action(async (name: string | undefined, { allNamespaces = false, operatorNamespace }: StatusFlags) => {
       const access = await connect('read');
       const namespace = allNamespaces ? undefined : access.namespace;
-      for (const line of await cutOffRollBacks(access, namespace)) log(warning(line));
+      const leftovers = [
+        ...(allNamespaces ? [] : await heldKeys(access)),
+        ...(await cutOffRollBacks(access, namespace)),
+      ];
+      for (const line of leftovers) log(warning(line));
       const clusters = name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
       const now = new Date();
       const states = await readClusterStates(access, clusters, { namespace, operatorNamespace, now });
@@ -48,6 +56,17 @@ export function statusCommand({ connect, output, process, log }: Context): Comma
           ? describeCluster(first, now)
           : describeClusters(overviews, now, access.typed, process.stdout.isTTY);
       });
+    });
+}
+
+/** The seal keys whose finalizer holds up a deletion, which may be that of the whole namespace. */
+async function heldKeys(access: Access<ReadOnlyClient>): Promise<Words[]> {
+  return (await listKeptKeys(access))
+    .filter(({ secret }) => secret.metadata.deletionTimestamp !== undefined && hasFinalizer(secret, NOT_SAVED))
+    .map(({ cluster, secret }) => {
+      const save = commandOf(action('saveSealKey', { cluster, file: keyFileOf(cluster) }), access.typed);
+      const why = `Secret ${secret.metadata.name} is being deleted, and has the only copy of a key that backups need`;
+      return `${why}. The deletion continues once you have saved it:\n  ${save}`;
     });
 }
 

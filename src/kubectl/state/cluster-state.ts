@@ -7,6 +7,7 @@ import { namesOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { sealKeysOf } from '../../seal-keys/keys.ts';
+import { keysOfBackups } from '../../seal-keys/state.ts';
 import { type Access, flagsTo, type ReadOnlyClient } from '../connection/access.ts';
 import { readDisks } from './disks.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
@@ -92,7 +93,7 @@ async function readSealKeys(
   const { namespace, unsealKey: name } = namesOf(cluster);
   const secret = await readSecretIfAllowed(client, { namespace, name });
   if (secret === undefined) return 'forbidden';
-  return sealKeysOf(spec, secret ?? undefined);
+  return sealKeysOf(spec, secret ?? undefined, keysOfBackups({ cluster }));
 }
 
 async function isAdminSecretGone(client: ReadOnlyClient, cluster: Stored<OpenBaoCluster>): Promise<boolean> {

@@ -37,6 +37,16 @@ export async function listClusters(
   }
 }
 
+/** The clusters of the namespace; none if the operator is not installed. */
+export function listClustersIfKnown(
+  access: Pick<Access<ReadOnlyClient>, 'client' | 'namespace'>,
+): Promise<Stored<OpenBaoCluster>[]> {
+  return listClusters(access, access.namespace).catch((error: unknown) => {
+    if (error instanceof Failure && isRefusal(error.cause, 'NotFound')) return [];
+    throw error;
+  });
+}
+
 /**
  * Finds a cluster by name. Without a name, the namespace must have exactly one.
  * @throws {Failure} `config` if there is no match, or more than one

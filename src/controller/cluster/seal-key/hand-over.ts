@@ -10,6 +10,7 @@ import { restoresOf } from '../../../model/restores.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import { keyIdIn, keysLostBy, previousKeyId, retiredKeysIn, rotationIn, sealKeyIn } from '../../../seal-keys/keys.ts';
 import { manualKeyField, nextKeyName } from '../../../seal-keys/rotation.ts';
+import { deleteKeySecret, withSaved } from '../../../seal-keys/saved.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
@@ -57,7 +58,7 @@ export async function handOver(ctx: ClusterContext, secret: Stored<Secret>, requ
   const { operator, secrets, signal } = ctx;
   const { metadata } = secret;
   if (secret.immutable === true) {
-    await operator.client.delete(Secret, metadata, { uid: metadata.uid }, signal);
+    await deleteKeySecret(operator.client, secret, signal);
     const created = await finishHandOver(ctx);
     // The request of a running rotation puts back an earlier key that was removed meanwhile.
     const rotation = keyIdIn(created) === keyIdIn(secret) ? rotationIn(ctx.spec, secret) : undefined;
@@ -65,7 +66,11 @@ export async function handOver(ctx: ClusterContext, secret: Stored<Secret>, requ
     return;
   }
   const { resourceVersion } = metadata;
-  const patch = { metadata: { resourceVersion }, immutable: true, data: request.data };
+  const patch = {
+    metadata: { resourceVersion, annotations: withSaved(request, []) },
+    immutable: true,
+    data: request.data,
+  };
   secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
 }
 
@@ -77,7 +82,8 @@ export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret
   const { operator, names, secrets, signal } = ctx;
   const request = await readRequest(ctx);
   if (request === undefined || sealKeyIn(request) === undefined) throw lostKeyFailure(ctx);
-  const metadata = { namespace: names.namespace, name: names.unsealKey, labels: request.metadata.labels };
+  const { labels } = request.metadata;
+  const metadata = { namespace: names.namespace, name: names.unsealKey, labels, annotations: withSaved(request, []) };
   // Otherwise applying an earlier file would overwrite the key, in the running members too.
   const secret = { metadata, immutable: true, data: request.data };
   return secrets.learn(await operator.client.create(Secret, secret, signal));
@@ -125,7 +131,12 @@ async function copyForMembers(ctx: ClusterContext, secret: Stored<Secret>): Prom
   const isMounted = mountsSecret(sets.active?.spec?.template.spec, name);
   const wanted = [keyIdIn(secret), previousKeyId(spec, secret)];
   if (!isMounted && (await readConfiguredKeys(ctx)).join() === wanted.join()) return undefined;
-  const metadata = { namespace: names.namespace, name, labels: labelsOf(names.cluster, 'server') };
+  const metadata = {
+    namespace: names.namespace,
+    name,
+    labels: labelsOf(names.cluster, 'server'),
+    annotations: withSaved(secret, []),
+  };
   return secrets.learn(await operator.client.create(Secret, { metadata, data: secret.data }, signal));
 }
 

@@ -12,6 +12,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { SERVER } from '../../../model/server-pod.ts';
 import { dataOfKeys, type KeyEntries, keysInData } from '../../../seal-keys/key-file.ts';
+import { NOT_SAVED, unsavedKeys } from '../../../seal-keys/saved.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../../seal-keys/volume-keys.ts';
 import { describeLoad } from './describe-load.ts';
 import { findKeyOwner, loadSealKeys, untilKeyNoticed } from './load.ts';
@@ -152,8 +153,21 @@ describe('load', () => {
     const secret = kube.get(Secret, NAME);
     expect([keys(), secret?.immutable]).toEqual([{ key: right.key }, true]);
     expect(kube.get(OpenBaoClusters, 'bao')?.metadata.annotations).toHaveProperty(['openbao.org/seal-key-loaded']);
-    for (const again of [undefined, { key: right.key }]) expect(await load(again)).toMatchObject({ changed: false });
+    expect(await load()).toMatchObject({ changed: false });
     expect(kube.get(Secret, NAME)).toBe(secret);
+    expect(unsavedKeys(secret as never)).toEqual([right.id]);
+    expect(await load({ key: right.key })).toMatchObject({ changed: false });
+    expect(kube.get(Secret, NAME)).toMatchObject({ data: secret?.data, metadata: { uid: secret?.metadata.uid } });
+    expect(unsavedKeys(kube.get(Secret, NAME) as never)).toEqual([]);
+  });
+
+  test('KEYFILE-7: replaces a Secret that has the finalizer, and its unsaved key stays unsaved', async () => {
+    const { kube, keys, load } = scene({ secret: { key: right.key } });
+    const metadata = { labels: LABELS, finalizers: [NOT_SAVED] };
+    kube.api.patch(Secret, { namespace: 'team', name: NAME }, { metadata });
+    await load({ key: newer.key }, true);
+    expect(keys()).toEqual({ key: right.key, ...retired(newer) });
+    expect(unsavedKeys(kube.get(Secret, NAME) as never)).toEqual([right.id]);
   });
 
   test.each<[Scene, string]>([

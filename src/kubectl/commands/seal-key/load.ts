@@ -8,7 +8,6 @@ import { Failure } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { sleep } from '../../../base/time.ts';
 import { warning, words } from '../../../base/words.ts';
-import { isRefusal } from '../../../kube/failure.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { idsIn, type KeyEntries, keysInData, lacking, type SealKeyFile } from '../../../seal-keys/key-file.ts';
@@ -24,7 +23,7 @@ import {
 import { type Access } from '../../connection/access.ts';
 import { listBackups } from '../../jobs/list.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
-import { listClusters } from '../../state/find-cluster.ts';
+import { listClustersIfKnown } from '../../state/find-cluster.ts';
 import { type Context, newCommand } from '../context.ts';
 import { describeLoad, type LoadedKeys, loadFailure } from './describe-load.ts';
 import {
@@ -35,7 +34,7 @@ import {
   readSealKeyFile,
   readSealKeyState,
 } from './read.ts';
-import { notifyOperator, storeForMembers, storeSealKeys } from './secret.ts';
+import { leaveToResync, notifyOperator, storeForMembers, storeSealKeys } from './secret.ts';
 
 /** The flags of `seal-key load`. `--cluster` is taken: it is a global flag of kubectl. */
 interface LoadFlags {
@@ -100,11 +99,7 @@ export async function findKeyOwner(
 ): Promise<KeyOwner> {
   if (given !== undefined && !/^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(given))
     throw new Failure('config', '--for: is not the name of an OpenBaoCluster');
-  const clusters = await listClusters(access, access.namespace).catch((error: unknown) => {
-    // The operator may be installed later.
-    if (error instanceof Failure && isRefusal(error.cause, 'NotFound')) return [];
-    throw error;
-  });
+  const clusters = await listClustersIfKnown(access);
   const names = clusters.map(({ metadata }) => metadata.name);
   const name = given ?? impliedName(names, file?.name?.match(/^(.+)-unseal-key$/)?.[1], access.namespace);
   return { name, cluster: clusters.find(({ metadata }) => metadata.name === name) };
@@ -145,7 +140,7 @@ export async function loadSealKeys(
     typeof from === 'function'
       ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint)))
       : inKnownEncoding(state, from);
-  const { keys, isChanged } = await storeFound(client, state, found, onlyAdd);
+  const { keys, isChanged } = await storeFound(client, state, found, { onlyAdd, isFile: typeof from !== 'function' });
   if (cluster !== undefined) await notifyOperator({ client }, cluster, LOADED).catch(leaveToResync);
   return {
     secret: names.unsealKey,
@@ -163,11 +158,12 @@ async function storeFound(
   client: Access['client'],
   state: SealKeyState,
   found: FoundSealKeys,
-  onlyAdd: boolean,
+  { onlyAdd, isFile }: { readonly onlyAdd: boolean; readonly isFile: boolean },
 ): ReturnType<typeof storeSealKeys> {
   const plan = keysAfterLoad(state, found.keys, onlyAdd);
   if ('reason' in plan) throw loadFailure(plan, state, found);
-  const stored = await storeSealKeys(client, state.names, state.secret ?? undefined, plan.keys);
+  const saved = isFile ? idsIn(found.keys) : [];
+  const stored = await storeSealKeys(client, state.names, state.secret ?? undefined, { keys: plan.keys, saved });
   if (plan.replacesGeneratedKey) await storeForMembers(client, state.names, stored.keys);
   return stored;
 }
@@ -196,11 +192,6 @@ function outdatedWarnings(state: SealKeyState, keys: KeyEntries, source: string)
 function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefined {
   const { key } = keysInData(secret?.data);
   return key === undefined || key.equals(keys.key) ? undefined : digestOf(key);
-}
-
-/** Ignores a refusal to notify the operator, which also finds the key at its next resync. */
-function leaveToResync(error: unknown): void {
-  if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
 }
 
 /** Backups that are shown. */

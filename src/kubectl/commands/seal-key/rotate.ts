@@ -12,6 +12,7 @@ import { isRefusal } from '../../../kube/failure.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { namesOf } from '../../../model/names.ts';
+import { idsIn } from '../../../seal-keys/key-file.ts';
 import {
   dataOfKeys,
   formatSealKeyFile,
@@ -22,6 +23,7 @@ import {
 } from '../../../seal-keys/key-file.ts';
 import { digestOf, keyIdIn } from '../../../seal-keys/keys.ts';
 import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotation.ts';
+import { withSaved } from '../../../seal-keys/saved.ts';
 import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state.ts';
 import { type Access } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
@@ -184,7 +186,12 @@ async function request(
   // First, so that the request is found even if this process ends right after creating it.
   await notifyOperator(access, cluster, REQUESTED, signal);
   // The labels decide whether the Secret is deleted with the cluster.
-  const next = { namespace: names.namespace, name: nextKeyName(names), labels: metadata.labels };
+  const next = {
+    namespace: names.namespace,
+    name: nextKeyName(names),
+    labels: metadata.labels,
+    annotations: withSaved(undefined, idsIn(keys)),
+  };
   await access.client
     .create(Secret, { metadata: next, data: { ...data, ...dataOfKeys(keys) } }, signal)
     .catch(async (error: unknown) => {

@@ -5,8 +5,10 @@ import type { HelpText } from '../../../base/help.ts';
 import { wrap } from '../../../base/layout.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
 import { warning, words } from '../../../base/words.ts';
+import { isRefusal } from '../../../kube/failure.ts';
 import { formatSealKeyFile, idsIn, type KeyEntries, keysInData, lacking } from '../../../seal-keys/key-file.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
+import { SAVED, unsavedKeys } from '../../../seal-keys/saved.ts';
 import {
   configuredIds,
   keysOfBackups,
@@ -16,10 +18,12 @@ import {
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
 import type { Access, ReadOnlyClient } from '../../connection/access.ts';
-import { findCluster } from '../../state/find-cluster.ts';
+import { findCluster, listClustersIfKnown, severalClusters } from '../../state/find-cluster.ts';
 import { readSecretIfAllowed } from '../../state/if-allowed.ts';
+import { listKeptKeys } from '../../state/kept-keys.ts';
 import { clusterCommand, type Context } from '../context.ts';
-import { keysOfMember, memberKeyReader, type ReadMemberKeys, readSealKeyState } from './read.ts';
+import { type KeyOwner, keysOfMember, memberKeyReader, type ReadMemberKeys, readSealKeyState } from './read.ts';
+import { leaveToResync, notifyOperator, recordSaved } from './secret.ts';
 
 const HELP: HelpText = {
   details:
@@ -34,13 +38,42 @@ export function sealKeySaveCommand({ connect, output, log, signal }: Context): C
     .requiredOption('--file <path>', 'the file to create; an existing one is never overwritten')
     .action(async (name: string | undefined, { file }: { readonly file: string }) => {
       const access = await connect('read');
-      const cluster = await findCluster(access, name);
       const readMember = memberKeyReader(access, signal);
-      const state = await readSealKeyState(access, { name: cluster.metadata.name, cluster }, readMember);
-      const { warnings, summary, ...result } = await saveSealKeys(access, state, readMember, file);
+      const state = await readSealKeyState(access, await findKeyOwner(access, name), readMember);
+      const { summary, ...saved } = await saveSealKeys(access, state, readMember, file);
+      const warnings = [...saved.warnings, ...(await tellCluster(access, state, saved.keyIds))];
       for (const line of warnings) log(warning(line));
-      output({ ...result, warnings }, () => wrap(summary, 0));
+      output({ ...saved, warnings }, () => wrap(summary, 0));
     });
+}
+
+/** The cluster, or else the one whose Secret has outlasted it, as in a namespace that is being deleted. */
+async function findKeyOwner(access: Access, name: string | undefined): Promise<KeyOwner> {
+  const isMeant = (each: string): boolean => name === undefined || each === name;
+  const hasCluster = (await listClustersIfKnown(access)).some(({ metadata }) => isMeant(metadata.name));
+  const kept = hasCluster ? [] : (await listKeptKeys(access)).map(({ cluster }) => cluster).filter(isMeant);
+  if (kept.length > 1) throw severalClusters(access.namespace, kept);
+  if (kept[0] !== undefined) return { name: kept[0], cluster: undefined };
+  const cluster = await findCluster(access, name);
+  return { name: cluster.metadata.name, cluster };
+}
+
+/** Ends the alarm and the finalizer of the saved keys. @returns warnings */
+async function tellCluster(
+  { client }: Access,
+  { names, cluster }: SealKeyState,
+  ids: readonly string[],
+): Promise<string[]> {
+  try {
+    const before = await recordSaved(client, names, ids);
+    if (before === undefined || unsavedKeys(before).length === 0 || cluster === undefined) return [];
+    await notifyOperator({ client }, cluster, SAVED).catch(leaveToResync);
+    const goes = `Secret ${names.unsealKey} was deleted, and stayed only until now. Put it back with seal-key load`;
+    return before.metadata.deletionTimestamp === undefined ? [] : [goes];
+  } catch (error) {
+    if (!isRefusal(error, 'Forbidden')) throw error;
+    return [`you may not change Secret ${names.unsealKey}, so the cluster does not learn that its key is saved`];
+  }
 }
 
 /** The result of {@link saveSealKeys}. It has no key. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { retry } from '../../../base/time.ts';
 import type { KubeClient } from '../../../kube/client.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import { Secret } from '../../../kube/kinds.ts';
@@ -10,10 +11,11 @@ import { dataOfKeys, type KeyEntries, keysInData, withRetired } from '../../../s
 import { LOADED } from '../../../seal-keys/keys.ts';
 import { dataAfterLoad } from '../../../seal-keys/load.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
+import { deleteKeySecret, releaseSecret, unsavedKeys, withSaved } from '../../../seal-keys/saved.ts';
 import { managerOf } from '../../../seal-keys/state.ts';
 import type { Access } from '../../connection/access.ts';
 
-type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
+type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'patch' | 'delete'>;
 type Data = Readonly<Record<string, string>>;
 
 /** The Secret that has all keys while an immutable one is replaced. */
@@ -25,13 +27,14 @@ function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
  * Writes the seal keys into their Secret. After each step, every key is in a Secret, and a repeated call completes the
  * work. It takes no signal: Ctrl-C should not stop it between two steps.
  * @param before the Secret from which the keys were planned. It fails if that has changed
+ * @param saved the IDs of those that come from a file
  * @returns the keys of the Secret, and whether they have changed
  */
 export async function storeSealKeys(
   client: Client,
   names: ClusterNames,
   before: Stored<Secret> | undefined,
-  planned: KeyEntries,
+  { keys: planned, saved }: { readonly keys: KeyEntries; readonly saved: readonly string[] },
 ): Promise<{ readonly keys: KeyEntries; readonly isChanged: boolean }> {
   const ref = { namespace: names.namespace, name: asideName(names) };
   let aside = await client.get(Secret, ref);
@@ -41,11 +44,34 @@ export async function storeSealKeys(
   const isChanged = !isDeepStrictEqual(present, data);
   if (isChanged && before?.immutable === true) {
     aside = await setAside(client, ref, aside, data);
-    await client.delete(Secret, before.metadata, { uid: before.metadata.uid });
+    await deleteKeySecret(client, before);
   }
-  if (isChanged || needsFreezing(before)) await write(client, names, before, data);
+  if (isChanged || needsFreezing(before)) await write(client, names, before, { data, saved });
+  await recordSaved(client, names, saved);
   if (aside !== undefined) await client.delete(Secret, ref, { uid: aside.metadata.uid });
   return { keys, isChanged };
+}
+
+/**
+ * Records that these keys exist outside of the cluster. Once that holds for all keys, the finalizer goes too.
+ * @returns the Secret as it was before
+ */
+export function recordSaved(
+  client: Pick<Client, 'get' | 'patch'>,
+  { namespace, unsealKey: name }: ClusterNames,
+  ids: readonly string[],
+): Promise<Stored<Secret> | undefined> {
+  const attempt = async (): Promise<Stored<Secret> | undefined> => {
+    const secret = await client.get(Secret, { namespace, name });
+    if (secret === undefined) return undefined;
+    const metadata = { resourceVersion: secret.metadata.resourceVersion, annotations: withSaved(secret, ids) };
+    const isNews = unsavedKeys(secret).some((id) => ids.includes(id));
+    const marked = isNews ? await client.patch(Secret, secret.metadata, { metadata }) : secret;
+    if (unsavedKeys(marked).length === 0) await releaseSecret(client, marked);
+    return secret;
+  };
+  // The operator may change the finalizer at the same time.
+  return retry(attempt, { attempts: 3, firstDelay: 200, shouldRetry: (error) => isRefusal(error, 'Conflict') });
 }
 
 /**
@@ -77,7 +103,7 @@ function write(
   client: Client,
   { namespace, cluster, unsealKey: name }: ClusterNames,
   before: Stored<Secret> | undefined,
-  data: Data,
+  { data, saved }: { readonly data: Data; readonly saved: readonly string[] },
 ): Promise<unknown> {
   if (before !== undefined && before.immutable !== true)
     return client.replace(Secret, { ...before, data, ...(needsFreezing(before) && { immutable: true }) });
@@ -85,7 +111,13 @@ function write(
     labels: labelsOf(cluster, 'server'),
     annotations: { ...KEPT, [LOADED]: new Date().toISOString() },
   };
-  const metadata = { namespace, name, labels, annotations, ownerReferences };
+  const metadata = {
+    namespace,
+    name,
+    labels,
+    annotations: { ...annotations, ...withSaved(before, saved) },
+    ownerReferences,
+  };
   // Like the operator's own, so that applying an earlier file cannot overwrite the key.
   return client.create(Secret, { metadata, immutable: true, data }).catch((error: unknown) => {
     if (!isRefusal(error, 'AlreadyExists')) throw error;
@@ -105,4 +137,9 @@ export async function notifyOperator(
 ): Promise<void> {
   const annotations = { [annotation]: new Date().toISOString() };
   await client.patch(OpenBaoClusters, metadata, { metadata: { uid: metadata.uid, annotations } }, signal);
+}
+
+/** Ignores a refusal to notify the operator, which also finds a change at its next resync. */
+export function leaveToResync(error: unknown): void {
+  if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
 }
