@@ -61,6 +61,7 @@ UPG-3: upgrade.preUpgradeSnapshot without spec.backup is refused.
 UPG-4: With upgrade.rehearse no member is replaced until both versions give the same answers to its questions about the pre-upgrade backup, or exactly their differences are accepted.
 UPG-5: A refused version names its newest backup, and one printed command goes back to it with the same name, address and CA, and with a backup of the upgraded data.
 UPG-6: A roll-back that is cut off at any step is finished by the same command, also beside a sync from Git, and each field of the manifest keeps its owner.
+UPG-7: With spec.backup and no other setting, an upgrade is backed up and rehearsed first, and backups are rehearsed weekly.
 OPS-1: .status.backup of an OpenBaoCluster reports the state of its backups.
 OPS-2: Each alert of backups turns the dashboard red, for its cluster and no other.
 OPS-3: kubectl openbao report has objects, events and logs, and no secret of theirs.

@@ -2835,3 +2835,34 @@
       - { do: backUp }
       - { do: backUp }
       - { do: backUp }
+
+- id: reaches-health/kept-disks
+  says: The seal key of the newest backups was never saved, and goes with the namespace.
+  history:
+    site: kubernetes
+    seed: 1260221
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1, returns: folders }
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: followStatus, line: 2 }
+      - { do: backUp }
+      - { do: recover }
+      - { do: shrinkEngine, engine: secret }
+      - { do: operatorDown }
+      - { do: followStatus, line: 0 }
+      - { do: followStatus, line: 1 }
+      - { do: backUp }
+      - { do: restore, row: 1, fromCopy: true, patienceSeconds: 2 }
+      - { do: restore, row: 1, fromCopy: false, patienceSeconds: 120 }
+      - { do: operatorWillDie, writes: 15 }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: last }

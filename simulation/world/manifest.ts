@@ -35,7 +35,8 @@ export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings
   const spec = {
     replicas,
     version,
-    upgrade: { strategy, preUpgradeSnapshot: true },
+    // Simulated versions do not differ, so there is no second program to rehearse with.
+    upgrade: { strategy, rehearse: false },
     backup: backupSpec(backup),
     ...(hasInitFrom && { initFrom: {} }),
     ...(cluster.hasAuditLog && auditSpec(cluster)),

@@ -97,7 +97,7 @@ export const BACKUP_CONDITIONS = {
       TooOld: 'The last rehearsal is older than `rehearsal.schedule` or `afterBackups` allow.',
       ScheduleNotValid: '`rehearsal.schedule` or `timeZone` is not valid. Correct it.',
       Refused: 'Kubernetes rejects the CronJob or a Job of rehearsals. Correct what the message names.',
-      NotWanted: '`spec.backup.rehearsal` was removed.',
+      NotWanted: '`spec.backup`, or with `external` its `rehearsal`, was removed.',
     },
   },
   BackupCopied: {

@@ -14,9 +14,6 @@ const AGE: Column = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTi
 /** Longest name of a cluster: that of its CronJob, `<name>-backup`, may have 52 characters. */
 export const MAX_CLUSTER_NAME = 45;
 
-/** Longest name of a cluster with rehearsals: that of its CronJob, `<name>-rehearsal`, may have 52 characters. */
-const MAX_REHEARSED_NAME = 42;
-
 /** Longest name of a restore: those of its Jobs, such as `<name>-snapshot`, may have 63 characters. */
 export const MAX_RESTORE_NAME = 52;
 
@@ -44,15 +41,6 @@ export const KINDS: readonly KindDefinition[] = [
         rule: `size(self.metadata.name) <= ${MAX_CLUSTER_NAME}`,
         message:
           `the name must have at most ${MAX_CLUSTER_NAME} characters, ` + 'to leave room for the CronJob <name>-backup',
-      },
-      {
-        rule:
-          `size(self.metadata.name) <= ${MAX_REHEARSED_NAME} || !has(self.spec) || !has(self.spec.backup) || ` +
-          '!has(self.spec.backup.rehearsal)',
-        message:
-          `with spec.backup.rehearsal, the name must have at most ${MAX_REHEARSED_NAME} characters, ` +
-          'to leave room for the CronJob ' +
-          '<name>-rehearsal: leave rehearsal out, or create the cluster under a shorter name',
       },
       copyJobNameRule,
       firstSpecRule,

@@ -127,8 +127,8 @@ export function restorableFinding(
     : { type, status: 'True', reason: 'Opened', message };
 }
 
-/** The reason of `BackupRestorable` that needs no rehearsal: a loss of the cluster would take the seal key with it. */
-export function unsavedKey(names: ClusterPlace, keys: SealKeys): ReturnType<typeof because> {
+/** A loss of the cluster would take an unsaved seal key with it. */
+function unsavedKey(names: ClusterPlace, keys: SealKeys): ReturnType<typeof because> {
   return because('SealKeyNotSaved', hasUnsavedKey(keys) ? `${KEY_NOT_SAVED}:\n${howToSave(names)}` : undefined);
 }
 

@@ -82,7 +82,8 @@ export function namesOf({ metadata }: Pick<OpenBaoCluster, 'metadata'>, members 
     verification: `${name}-verification`,
     search: `${name}-find`,
     inventory: `${name}-inventory`,
-    rehearsal: `${name}-rehearsal`,
+    // The name of a CronJob has at most 52 characters.
+    rehearsal: `${name}-rehearsal`.slice(0, 52),
     reader: `${name}-reader`,
     isolated: `${name}-isolated`,
     backupAccount: `${name}-backup-serviceaccount`,

@@ -36,10 +36,11 @@ export interface ShownSpec {
 
 /**
  * Reads the fields of {@link ShownSpec} without validation, so that an invalid cluster is shown too. A cluster without
- * a spec has no defaults.
+ * a spec has no defaults. The backups of members are always rehearsed.
  */
 export function shownSpecOf({ spec }: Pick<OpenBaoCluster, 'spec'>): ShownSpec {
-  return { replicas: 3, unseal: { type: 'static' }, ...(spec as Partial<ShownSpec> | undefined) };
+  const shown = { replicas: 3, unseal: { type: 'static' }, ...(spec as Partial<ShownSpec> | undefined) };
+  return shown.backup && !shown.external ? { ...shown, backup: { rehearsal: {}, ...shown.backup } } : shown;
 }
 
 /** The version that a spec asks for; undefined if it names none. */

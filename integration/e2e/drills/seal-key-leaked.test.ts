@@ -50,7 +50,7 @@ function logIn(sealKey: Buffer) {
 async function rehearseWith(key: Buffer) {
   const { client, name: namespace } = space();
   await space().apply(desired(Secret, { metadata: { name: 'leaked' }, data: { key: key.toString('base64') } }));
-  const cronJob = await client.get(CronJob, { namespace, name: 'bao-reader' });
+  const cronJob = await client.get(CronJob, { namespace, name: 'bao-rehearsal' });
   const job = JSON.stringify(cronJob && jobFromCronJob(cronJob, 'leaked')).replace('"bao-unseal-key"', '"leaked"');
   await client.create(Job, JSON.parse(job) as KubeManifest<Job>);
   return endOf(space(), 'leaked');

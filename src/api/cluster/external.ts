@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type CelRule, nonEmptyText, secretRef, shaped, withRules } from '../schema.ts';
+import { isNotSet } from './upgrade.ts';
 
 const address = shaped(
   /^https?:\/\/[^\s/\\?#@,]+\/?$/,
@@ -77,7 +78,7 @@ const UNSET: Readonly<Record<string, string>> = {
     '!has(self.network.listener) && !has(self.network.allow)',
   unseal: "self.unseal.type == 'static' && !self.unseal.acceptKeyInSecret && !has(self.unseal.config)",
   selfInit: 'size(self.selfInit.requests) == 0',
-  upgrade: "!self.upgrade.preUpgradeSnapshot && !self.upgrade.rehearse && self.upgrade.strategy == 'RollingUpdate'",
+  upgrade: `${isNotSet('preUpgradeSnapshot')} && ${isNotSet('rehearse')} && self.upgrade.strategy == 'RollingUpdate'`,
   deletionPolicy: "self.deletionPolicy == 'Retain'",
 };
 

@@ -20,10 +20,14 @@ const secretPath = withRules(
  */
 export const DEVICE_SEAL = 'pkcs11';
 
+/** The default schedule of rehearsals: on Sundays at 05:00. */
+export const WEEKLY = '0 5 * * 0';
+
 /** `spec.backup.rehearsal` of an OpenBaoCluster. */
 export const rehearsalSchema = z.object({
   schedule: schedule(
-    'Schedule of rehearsals, as a cron expression in timeZone. Without it and afterBackups, they run only on demand.',
+    'Schedule of rehearsals, as a cron expression in timeZone. ' +
+      `Without it and afterBackups, they run at ${WEEKLY}, or with external only on demand.`,
   ).optional(),
   afterBackups: z
     .int()
@@ -31,6 +35,7 @@ export const rehearsalSchema = z.object({
     .max(10_000, 'must be at most 10000')
     .optional()
     .describe('Rehearse after this many backups since the last rehearsal.'),
+  suspend: z.boolean().optional().describe('Run rehearsals only on demand.'),
   copy: copyName.optional().describe('Rehearse from this entry of copies, instead of from target.'),
   secretPath: secretPath
     .optional()

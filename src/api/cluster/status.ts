@@ -18,7 +18,7 @@ const upgrade = z.object({
   from: z.string().optional().describe('Previous version.'),
   to: z.string().describe('New version, or the image if its tag is not a version.'),
   snapshot: z.string().optional().describe('Object key of the pre-upgrade backup.'),
-  rehearsal: upgradeRehearsalStatusSchema.optional().describe('With spec.upgrade.rehearse: its rehearsal.'),
+  rehearsal: upgradeRehearsalStatusSchema.optional().describe('Its rehearsal, unless that is switched off.'),
   started: time.describe('When the upgrade was requested.'),
   finished: time.optional().describe('When all members ran the new version.'),
   failure: z

@@ -36,11 +36,17 @@ const blueGreen = z.object({
 
 /** `spec.upgrade` of an OpenBaoCluster. */
 export const upgradeSchema = z.object({
-  preUpgradeSnapshot: z.boolean().default(false).describe('Make a verified backup before any member is replaced.'),
+  preUpgradeSnapshot: z
+    .boolean()
+    .optional()
+    .describe('Make a verified backup before any member is replaced. With spec.backup, the default is true.'),
   rehearse: z
     .boolean()
-    .default(false)
-    .describe('Make that backup, open it with the old and the new version, and wait if their answers differ.'),
+    .optional()
+    .describe(
+      'Make that backup, open it with the old and the new version, and wait if their answers differ. ' +
+        `The default is that of preUpgradeSnapshot, or false with the seal ${DEVICE_SEAL}.`,
+    ),
   strategy: z
     .enum(['RollingUpdate', 'BlueGreen'])
     .default('RollingUpdate')
@@ -53,17 +59,21 @@ export type UpgradeSpec = z.output<typeof upgradeSchema>;
 
 /** Whether an upgrade begins with a backup. */
 export function backsUpFirst({ preUpgradeSnapshot, rehearse }: UpgradeSpec): boolean {
-  return preUpgradeSnapshot || rehearse;
+  return preUpgradeSnapshot === true || rehearse === true;
 }
+
+/** In CEL: that a switch of `spec.upgrade` is not set to true. */
+export const isNotSet = (field: 'preUpgradeSnapshot' | 'rehearse'): string =>
+  `(!has(self.upgrade.${field}) || !self.upgrade.${field})`;
 
 /** Rules between `upgrade` and the other fields of `spec`. */
 export const upgradeRules: readonly CelRule[] = [
   {
-    rule: '!self.upgrade.preUpgradeSnapshot || has(self.backup)',
+    rule: `${isNotSet('preUpgradeSnapshot')} || has(self.backup)`,
     message: 'upgrade.preUpgradeSnapshot needs spec.backup, which sets the bucket for the snapshot',
   },
   {
-    rule: `!self.upgrade.rehearse || (has(self.backup) && self.unseal.type != '${DEVICE_SEAL}')`,
+    rule: `${isNotSet('rehearse')} || (has(self.backup) && self.unseal.type != '${DEVICE_SEAL}')`,
     message: `upgrade.rehearse needs spec.backup, and another seal than ${DEVICE_SEAL}, which its pod cannot use`,
   },
 ];

@@ -79,9 +79,9 @@ test('none starts while a restore is pending', async () => {
   expect(await afterListing(kube, EMPTY)).toEqual([]);
 });
 
-test('without rehearsals, a CronJob that never runs has the pod that opens a backup', async () => {
-  const { suspend, jobTemplate } = (await serving()).get(CronJob, 'bao-reader')?.spec ?? {};
+test('before the first backup, a CronJob that does not run has the pod that opens a backup', async () => {
+  const { suspend, jobTemplate } = (await serving()).get(CronJob, 'bao-rehearsal')?.spec ?? {};
   expect(suspend).toBe(true);
-  expect(jobTemplate?.spec?.template.spec?.containers[0]?.args).toEqual(['rehearse']);
+  expect(jobTemplate?.spec?.template.spec?.containers[0]?.args?.[0]).toBe('rehearse');
   expect((await serving({ backup: { rehearsal: {} } })).get(CronJob, 'bao-reader')).toBeUndefined();
 });

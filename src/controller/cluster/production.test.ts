@@ -89,7 +89,7 @@ test('several advisories come before all else, with the versions that fix them a
 
 test('rehearsed upgrades are only recommended, and not where no pod can use the seal', () => {
   const findingWith = (type: string) =>
-    productionFinding(clusterSpecSchema.parse({ ...whole, upgrade: {}, unseal: { type } }), [healthy]);
+    productionFinding(clusterSpecSchema.parse({ ...whole, upgrade: { rehearse: false }, unseal: { type } }), [healthy]);
   expect(findingWith('awskms')).toMatchObject({
     status: 'True',
     message: expect.stringMatching(/^spec.upgrade.rehearse: set true/),

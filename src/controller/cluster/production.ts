@@ -100,7 +100,7 @@ export function productionFinding(
 /** What is recommended, and leaves the condition `True`. */
 function optionalAdvice({ upgrade, backup, unseal, external }: ClusterSpec): string[] {
   const canRehearse = external === undefined && backup !== undefined && unseal.type !== DEVICE_SEAL;
-  return canRehearse && !upgrade.rehearse
+  return canRehearse && upgrade.rehearse === false
     ? ['spec.upgrade.rehearse: set true, so that an upgrade is tried on a fresh backup first (optional)']
     : [];
 }

@@ -7,14 +7,13 @@ import type { ReadContext } from '../model/context.ts';
 import { executorInput, serverImage } from './backup/objects.ts';
 
 /**
- * What the plugin needs to open backups where rehearsals do not provide it. External servers get it only with a Shamir
+ * What the plugin needs to open the backups of external servers without rehearsals. They get it only with a Shamir
  * seal: only `spec.backup.rehearsal` can name another.
  */
 export function readerObjects(ctx: ReadContext): Desired[] {
   const { operator, cluster, names, spec } = ctx;
   const { backup } = spec;
-  if (backup === undefined || backup.rehearsal !== undefined) return [];
-  if (spec.external !== undefined && !hasShamirSeal(cluster.status ?? {})) return [];
+  if (backup === undefined || backup.rehearsal !== undefined || !hasShamirSeal(cluster.status ?? {})) return [];
   const bytes = latestBackupBytes(cluster.status?.backup);
   const server = serverImage(ctx);
   // The spec has not asked for it, so a quota that refuses it must not change a condition.

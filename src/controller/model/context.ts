@@ -12,6 +12,7 @@ import { findMemberSets, type MemberSets } from './member-sets.ts';
 import type { OpenBao, OpenBaoReader } from './openbao.ts';
 import type { Operator, ReadOperator } from './operator.ts';
 import { withPodIds } from './pod-ids.ts';
+import { withSafeDefaults } from './safe-defaults.ts';
 import { SecretCache } from './secret-cache.ts';
 import { withPullSecrets } from './settings.ts';
 
@@ -62,7 +63,7 @@ export function contextOf(
 ): ClusterContext {
   const sets = findMemberSets(operator, cluster);
   const version = lastVersion(cluster, sets) ?? operator.settings.openbaoVersion;
-  const given = withPullSecrets(specOf(cluster, version), operator.settings);
+  const given = withPullSecrets(withSafeDefaults(specOf(cluster, version), cluster), operator.settings);
   const wanted = withPodIds(withBackupLogin(given, cluster), cluster, operator.settings);
   const size = (keepsSize && sets.active?.spec?.replicas) || wanted.replicas;
   const spec = { ...wanted, replicas: size as typeof wanted.replicas, ...startOfRollBack(operator, cluster) };

@@ -8,6 +8,7 @@ import { type BackupStatus, failedRuns, latestBackupBytes } from '../../health/h
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
 import { lateFrom, timesOf } from '../../health/schedule.ts';
 import type { Stored } from '../../kube/object.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 type Labels = Readonly<Record<string, string>>;
@@ -39,7 +40,7 @@ function ofBackup(read: (status: BackupStatus) => number | undefined): Sampler {
 /** A number out of `status.backup.rehearsal`, while rehearsals are wanted. */
 function ofRehearsal(read: (status: RehearsalStatus) => number | undefined): Sampler {
   return (cluster) => {
-    const { backup } = cluster.spec as { readonly backup?: { readonly rehearsal?: object } };
+    const { backup } = shownSpecOf(cluster);
     const status = backup?.rehearsal && backupOf(cluster)?.rehearsal;
     return only(status && read(status));
   };

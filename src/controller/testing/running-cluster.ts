@@ -74,7 +74,7 @@ export class RunningCluster extends OperatorFixture {
     return cluster;
   }
 
-  /** Brings the cluster up on initialized disks, by default with one member. */
+  /** Brings the cluster up on initialized disks, by default with one member, and with upgrades that begin at once. */
   async start({ replicas = 1, ...spec }: SpecFields = {}, origin: Origin = {}): Promise<this> {
     const { openbao } = this;
     const members = memberNames('bao', replicas);
@@ -86,7 +86,8 @@ export class RunningCluster extends OperatorFixture {
     this.put(Secret, { metadata: { name: 'logins' }, stringData });
     const target = { bucket: 'backups', credentialsSecretRef: { name: 'logins' } };
     const backup = { tokenSecretRef: { name: 'logins' }, target };
-    this.putCluster('bao', { replicas, backup, ...spec }, { initialized: true });
+    const upgrade = { preUpgradeSnapshot: false, rehearse: false, ...(spec.upgrade as object | undefined) };
+    this.putCluster('bao', { replicas, backup, ...spec, upgrade }, { initialized: true });
     // The executor parses the CA, and the simulated network only compares it.
     this.api.patch(Secret, { namespace: this.namespace, name: 'tls' }, { data: { 'ca.crt': btoa(CA) } });
     this.putSealKey('bao', SEAL_KEY.toString());

@@ -25,7 +25,7 @@ const IN_SPEC = 'The plugin takes the store and the login from the OpenBaoCluste
 const FLAGS: Readonly<Record<string, Readonly<Record<string, Words>>>> = {
   restore: {
     '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
-    '--test': 'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',
+    '--test': 'To try a backup, start another cluster from it with spec.initFrom, or run the command rehearse.',
     '--take-over': "Leave it out: an OpenBaoRestore is always for the cluster's own servers.",
     '--token-file': 'Put the token into a Secret, and name that with --token-secret.',
   },

@@ -99,7 +99,7 @@ export interface Backups extends Pick<
   readonly suspended: boolean;
   /** Set if a stored backup is ahead of kept disks. */
   readonly isAhead?: true;
-  /** Undefined without `spec.backup.rehearsal`. */
+  /** Undefined for external servers without `spec.backup.rehearsal`. */
   readonly rehearsal: BackupStatus['rehearsal'];
 }
 

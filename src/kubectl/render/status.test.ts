@@ -29,7 +29,8 @@ test('a healthy cluster', () => {
         'Backups   latest \\d+ min ago: verified, manual, 26.2 kB, ID [a-z]{8}',
         '          prod/prod/\\S+.snap',
         '          next in \\d h \\(2026-12-21 03:00 UTC\\)',
-        '          1 stored \\(26.2 kB\\) in s3://openbao-backups at https://stores.svc$',
+        '          1 stored \\(26.2 kB\\) in s3://openbao-backups at https://stores.svc',
+        'Rehearsal no restore has been rehearsed yet$',
       ].join('\n'),
     ),
   );

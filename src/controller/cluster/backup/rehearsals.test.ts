@@ -192,14 +192,12 @@ test('REH-4: a cluster whose seal key is lost is not green any more', async () =
   expect(restorable(kube)).toMatchObject({ status: 'False', reason: 'SealKeyMissing' });
 });
 
-test('without spec.backup.rehearsal the condition is NotWanted, if it existed', async () => {
+test('without spec.backup the condition is NotWanted, if it existed', async () => {
   const kube = await withRehearsals({});
   const { status } = kube.get(OpenBaoClusters, 'bao') ?? {};
-  for (const spec of [SMALLEST.spec, {}]) {
-    kube.putCluster('bao', spec, status);
-    await kube.reconcile('bao');
-    expect(restorable(kube)).toMatchObject({ status: 'Unknown', reason: 'NotWanted' });
-  }
+  kube.putCluster('bao', {}, status);
+  await kube.reconcile('bao');
+  expect(restorable(kube)).toMatchObject({ status: 'Unknown', reason: 'NotWanted' });
 });
 
 test('OLD-2: a damaged older backup reaches the status, and the next rehearsal goes on from it', async () => {

@@ -6,7 +6,7 @@ import type { Finding } from '../../../api/condition.ts';
 import { healthFinding, type Readiness, readyFinding, unwantedFindings } from '../../../health/conditions.ts';
 import { isFailing } from '../../../health/copies.ts';
 import { type BackupStatus } from '../../../health/history.ts';
-import { restorableFinding, unsavedKey } from '../../../health/rehearsals.ts';
+import { restorableFinding } from '../../../health/rehearsals.ts';
 import { setUpOfSpec } from '../../../model/audit-fit.ts';
 import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
 import { ACCEPTED } from '../../../printed/kubectl.ts';
@@ -222,8 +222,6 @@ function rehearsalFindings(
     return [restorableFinding(spec, spec.rehearsal, status, { ...evidence, auditSetUp })];
   }
   const type = 'BackupRestorable';
-  const unsaved = unsavedKey(ctx.names, sealKeys);
-  if (unsaved !== undefined) return [{ type, status: 'False', ...unsaved }];
   const message = 'no restore is rehearsed: spec.backup.rehearsal is not set';
   const wasWanted = ctx.cluster.status?.conditions?.some((condition) => condition.type === type) === true;
   return wasWanted ? [{ type, status: 'Unknown', reason: 'NotWanted', message }] : [];

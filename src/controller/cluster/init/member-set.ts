@@ -2,6 +2,7 @@
  * Which of its two sets of names a rebuilt cluster starts with. Kept disks wait for claims with the names that they
  * had, and the operator sees a disk only once a member runs on it.
  */
+import { specOf } from '../../../api/cluster/resource.ts';
 import { backsUpFirst } from '../../../api/cluster/upgrade.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { memberNames, memberSets } from '../../../model/names.ts';
@@ -25,12 +26,13 @@ export function nextSet(ctx: ReadContext, backup: FoundBackup | undefined, empty
 /**
  * The sets that may have the newest disks, the likelier one first. A blue/green upgrade may have followed the backup.
  */
-function setsToAsk({ names, spec }: ReadContext, backup: FoundBackup | undefined, maker?: string): string[] {
+function setsToAsk({ names, cluster, spec }: ReadContext, backup: FoundBackup | undefined, maker?: string): string[] {
   const { strategy } = spec.upgrade;
   const [first, second] = memberSets(names.cluster);
   const [own, other] = maker === second ? [second, first] : [first, second];
   if (strategy !== 'BlueGreen') return [own];
   if (maker === undefined) return [own, other];
   if (parseObjectKey(backup?.key ?? '')?.kind === 'pre-upgrade') return [other, own];
-  return backsUpFirst(spec.upgrade) ? [own] : [own, other];
+  // The default shows nothing: the lost cluster may have had a stored `false`.
+  return backsUpFirst(specOf(cluster).upgrade) ? [own] : [own, other];
 }

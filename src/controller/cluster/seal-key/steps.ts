@@ -205,7 +205,7 @@ function laggingCopy({ cluster, spec }: ReadContext): string | undefined {
 
 /** Rehearses the latest backup, also in a cluster without scheduled rehearsals. */
 async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): Promise<RotationStepResult> {
-  const { names, spec } = ctx;
+  const { names } = ctx;
   const done = `the data needs only the seal key ${to}`;
   if (!makesBackups(ctx))
     return {
@@ -215,8 +215,7 @@ async function rehearse(ctx: ClusterContext, { to, since, started }: Rotation): 
   const copy = laggingCopy(ctx);
   if (copy !== undefined) return { message: `waiting for the backup to reach the copy ${copy}` };
   const name = `${names.cluster}-rehearsal-${digestOf(since)}`;
-  const cronJob = spec.backup?.rehearsal === undefined ? names.reader : names.rehearsal;
-  const run = await ensureRun(ctx, 'rehearsal', { cronJob, name });
+  const run = await ensureRun(ctx, 'rehearsal', { cronJob: names.rehearsal, name });
   if (run?.outcome === undefined) return { message: await waitFor(ctx, run, name) };
   return resultOf(run.outcome, { done, started });
 }

@@ -32,6 +32,6 @@ function withoutBackup({ backup }: ClusterStatus, { to }: UpgradeStatus, now: Da
   const cost = time === undefined ? 'there is none to go back to' : `going back loses all writes since ${time}`;
   const note =
     `the upgrade to ${to} has begun without a fresh backup: ${cost}. ` +
-    'With spec.backup and spec.upgrade.rehearse: true, an upgrade backs up and rehearses first';
+    'With spec.backup, an upgrade backs up first, unless spec.upgrade.preUpgradeSnapshot is false';
   return [{ type: 'Warning', reason: 'UpgradeWithoutBackup', action: 'Upgrade', note }];
 }

@@ -89,7 +89,7 @@ const PHASES = {
     warns: true,
     description: () =>
       'the cluster has no leader, so the pre-upgrade backup cannot be made. Fix that first, or set ' +
-      'spec.upgrade.preUpgradeSnapshot to false, and spec.upgrade.rehearse too',
+      'spec.upgrade.preUpgradeSnapshot to false, and remove spec.upgrade.rehearse',
   },
   membersMissing: {
     reason: 'MembersMissing',
