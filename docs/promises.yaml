@@ -255,3 +255,4 @@ ASK-3: rehearse --upgrade-to asks each rule or names it as left out, says what i
 MEMBER-1: A restore names a server that was removed from its cluster before it sends anything, and waits only for members.
 FILE-1: A file that is no snapshot is named for what it is, and none of it reaches a server.
 CHECK-1: check passes a login without the policy default that backups succeed with, and fails one that may not read a snapshot.
+ISOLATED-1: A backup with engines for other systems goes into test servers, or into a second cluster beside the first, only after a statement about isolation.

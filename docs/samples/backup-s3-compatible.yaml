@@ -4,7 +4,6 @@ kind: OpenBaoCluster
 metadata:
   name: bao
 spec:
-  upgrade: { rehearse: true }
   backup:
     schedule: '0 3 * * *'
     retention: { maxCount: 30, keep: { monthly: 12 } }

@@ -6,8 +6,7 @@ metadata:
   name: copy
 spec:
   replicas: 1
-  # With production data, isolate this cluster, or it revokes credentials that applications use.
-  # network: { isolated: true }
+  network: { isolated: true } # or the copy revokes credentials that applications use
 ---
 apiVersion: openbao.org/v1alpha1
 kind: OpenBaoRestore

@@ -1,5 +1,7 @@
 /** What restores say about a real database, and that it is what happens there. */
+import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { FAILURES } from '../../src/base/failure.ts';
 import { SEAL } from '../printed/shell.ts';
 import { PostgresServer } from '../servers/postgres.ts';
 import { until } from '../servers/until.ts';
@@ -49,4 +51,21 @@ test('OUTSIDE-1: both restores name dropped users and rotated passwords, which t
   expect(partial.output).toMatch(NO_UNDO);
   expect(await site.execute('restore', renewed)).toEqual(ended(0, /A password that was rotated since/));
   await expect(site.shell('bao read database/creds/app')).rejects.toThrow(/password authentication failed/);
+});
+
+test('ISOLATED-1: a drill leaves the users of production alone until its servers are said to be isolated', async () => {
+  await using postgres = await PostgresServer.start();
+  await using site = await start({ port: 8300, seal: SEAL });
+  await using other = await start({ port: 8400, seal: SEAL });
+  await postgres.query("CREATE ROLE engine LOGIN SUPERUSER PASSWORD 'first'");
+  await site.shell(`bao secrets enable database
+    bao write database/config/db plugin_name=postgresql-database-plugin allowed_roles=app \\
+      connection_url='${postgres.url('{{username}}:{{password}}')}' username=engine password=first
+    bao write database/roles/app db_name=db creation_statements='CREATE ROLE "{{name}}"'`);
+  const file = join(dirname(site.servers[0].file), await site.backUp());
+  const drill = ['restore', file, '--test', '--skip-backup'];
+  for (const words of [drill, [...drill, '--dry-run']])
+    expect(await other.execute(...words)).toEqual(ended(FAILURES['network-open'].exit, /firewall[^]*--isolated/));
+  expect(await other.shell('bao secrets list')).not.toContain('database');
+  expect(await other.execute(...drill, '--isolated', '--dry-run')).toEqual(ended(0, /Dry run/));
 });

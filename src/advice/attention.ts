@@ -33,7 +33,7 @@ import {
   pendingInit,
 } from './on-init.ts';
 import { adviceOnMembers } from './on-members.ts';
-import { adviceOnRestores, hintOnRefusal, hintOnRestore } from './on-restores.ts';
+import { adviceOnFailedCopy, adviceOnRestores, hintOnRefusal, hintOnRestore } from './on-restores.ts';
 import {
   adviceOnRotation,
   adviceOnSealKey,
@@ -82,6 +82,7 @@ export function attentionFor(subject: Subject): Advice[] {
     ...adviceOnCondition(conditionOf(subject, 'CertificatesValid', 'False'), subject),
     ...adviceOnCondition(conditionOf(subject, 'SelfInitApplied', 'False'), subject),
     ...adviceOnRestores(subject),
+    ...adviceOnFailedCopy(subject),
     ...(sealKey.length === 0 ? adviceOnUnsavedKey(subject) : []),
   ];
   return makesNoBackup(subject) ? advice.map(withoutBackUp) : advice;

@@ -58,6 +58,17 @@ export function adviceOnRestores(subject: Subject): Advice[] {
   return [{ says: `The restore ${name} ${problem}: ${message}`, actions: [next] }];
 }
 
+/** Advice on a cluster that was to get the data of another one, and lacks it. */
+export function adviceOnFailedCopy(subject: Subject): Advice[] {
+  const restore = recentRestores(subject).at(-1);
+  if (restore?.status?.phase !== 'Failed') return [];
+  const { metadata, spec, status } = restore;
+  const { target, cluster = subject.names.cluster } = spec?.source ?? {};
+  if (target === undefined && cluster === subject.names.cluster) return [];
+  const says = `The restore ${metadata.name} has failed, so this cluster lacks that data: ${status.message ?? ''}`;
+  return [{ says, actions: [action('describe', { kind: 'openbaorestore', name: metadata.name })] }];
+}
+
 /**
  * A hint to back up after a restore. A store does not learn of every restore, so only a backup makes the restored data
  * the latest.

@@ -312,6 +312,8 @@ const resultSchema = z.looseObject({
       hasLegacySeal: z.boolean().optional(),
       clusterId: z.string().optional(),
       hasAuditDevices: z.boolean().optional(),
+      /** Whether it has engines that manage users of other systems. */
+      reachesOutside: z.boolean().optional(),
       /** The least size of the database that a restore makes of it. */
       databaseBytes: count.optional(),
     })

@@ -178,6 +178,7 @@ export const restoreStatusSchema = z.object({
     .optional()
     .describe('ID of the seal key that encrypts the root key in the backup, if that is another one.'),
   sealType: z.string().optional().describe('Type of the seal that this backup needs, if it is known.'),
+  reachesOutside: z.boolean().optional().describe('True if the backup has engines for databases or other systems.'),
   steps: z
     .array(z.enum(RESTORE_STEPS))
     .readonly()
@@ -227,6 +228,7 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
       readonly asOf?: string | undefined;
       readonly copy?: string | undefined;
       readonly target?: object;
+      readonly cluster?: string;
     };
     readonly tokenSecretRef?: { readonly name: string };
     readonly force?: boolean;

@@ -72,7 +72,13 @@ export const SETTINGS = {
   test: {
     flag: 'test',
     env: 'BACKUP_RESTORE_TEST',
-    description: 'replace the data of test servers, and leave no record in the store; this is no dry run',
+    description: 'restore into test servers, and leave no record; this is no dry run',
+    parse: trueOrFalse,
+  },
+  isolated: {
+    flag: 'isolated',
+    env: 'BACKUP_RESTORE_ISOLATED',
+    description: 'the test servers reach no database or cloud',
     parse: trueOrFalse,
   },
   takeOver: {

@@ -25,3 +25,14 @@ test.each([
   census.add(Buffer.from('logical/other/a'));
   expect(census.reachesOutside).toBe(expected);
 });
+
+test.each([
+  ['sys/expire/id/kubernetes/creds/app/abc', true],
+  ['namespaces/a/sys/expire/id/consul/creds/app/abc', true],
+  ['sys/expire/id/auth/userpass/login/anna/h0', false],
+  ['sys/token/id/h0', false],
+])('whether %s reaches outside is %s', (key, expected) => {
+  const census = new Census();
+  census.add(Buffer.from(key));
+  expect(census.reachesOutside).toBe(expected);
+});

@@ -59,6 +59,9 @@ const REVOKED = Buffer.from('revoked/');
 const ISSUERS = Buffer.from('config/issuers');
 const CONNECTIONS = Buffer.from(STORED.database.connections);
 const ROLES = Buffer.from(STORED.database.roles);
+const LEASES = Buffer.from('sys/expire/id/');
+/** The part of a lease's path with which engines hand out the credentials of another system. */
+const CREDENTIALS = Buffer.from('/creds/');
 const STATIC_ROLES = Buffer.from(STORED.database.staticRoles);
 
 /** The mount table that lists an engine. Vault stores each table as one encrypted entry, so there it is unknown. */
@@ -125,6 +128,9 @@ class EngineCounter {
   }
 }
 
+/** Such a lease also shows an engine whose keys we do not know, such as that of Kubernetes or a plugin. */
+const isLeaseOfCredentials = (key: Buffer): boolean => key.includes(CREDENTIALS) && key.includes(LEASES);
+
 /** Counts storage keys, in total and per secrets engine. Keys must come sorted, as they do in a snapshot. */
 export class Census {
   readonly #engines: EngineContents[] = [];
@@ -179,7 +185,7 @@ export class Census {
     return this.#hasStaticRoles;
   }
 
-  /** Whether an engine manages users of another system, such as a database. */
+  /** Whether an engine manages users of another system, such as a database, or has leased some. */
   get reachesOutside(): boolean {
     return this.#reachesOutside || this.#engine?.reachesOutside === true;
   }
@@ -192,10 +198,15 @@ export class Census {
     if (this.#group === undefined || !hasAt(key, this.#group)) this.#beginGroup(key);
     const at = this.#group?.length ?? 0;
     if (this.#engine) this.#addToEngine(this.#engine, key, at, bytes);
-    else if (this.#isData) this.#entries += 1;
+    else this.#addOutsideEngines(key);
     if (this.#isLasting?.(key, at) !== true) return;
     this.#lasting.entries += 1;
     this.#addId('namespaces', this.#namespace);
+  }
+
+  #addOutsideEngines(key: Buffer): void {
+    if (this.#isData) this.#entries += 1;
+    else this.#reachesOutside ||= isLeaseOfCredentials(key);
   }
 
   #addToEngine(engine: EngineCounter, key: Buffer, at: number, bytes: number): void {

@@ -134,7 +134,8 @@ export const INIT_CONDITIONS = {
       NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
       VersionTooOld:
         'A newer OpenBao made the backup. Raise `spec.version`, or choose the earlier backup in the message.',
-      SourceInUse: 'The old cluster [still makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
+      SourceInUse:
+        'The old cluster [still exists, or makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
       Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
       AuditDeviceMisfit:
         'That restore waits until the spec fits the [audit devices](../outage/restore.md#audit-devices) of the ' +

@@ -190,6 +190,13 @@ export const networkSchema = z.object({
         'a backup of a cluster that is still in use: ' +
         'the restored cluster would revoke its leases and change its passwords.',
     ),
+  allowSharedLeases: z
+    .boolean()
+    .optional()
+    .describe(
+      'Restore the backup of a cluster that still exists without isolated, ' +
+        'since that cluster is stopped, or this one cannot reach its databases and other systems.',
+    ),
   listener: listener.optional().describe('Settings of the OpenBao listener, named as in OpenBao.'),
   allow: allow
     .optional()

@@ -20,6 +20,7 @@ type Cache<T extends KubeObject> = Pick<Informer<T>, 'get' | 'list'>;
 /** The part of the operator that cannot write: no applier, no events, and a client that only reads. */
 export interface ReadOperator extends Pick<Operator, 'settings' | 'log' | 'now' | 'started'> {
   readonly client: Pick<KubeClient, 'get' | 'list'>;
+  readonly clusters: Cache<OpenBaoCluster>;
   readonly restores: Cache<OpenBaoRestore>;
   readonly statefulSets: Cache<StatefulSet>;
   readonly pods: Cache<Pod>;

@@ -8,6 +8,7 @@ import { formatBytes, parseBytes } from '../../base/units.ts';
 import { namedCandidate } from '../../health/candidates.ts';
 import { howToLoad } from '../../seal-keys/keys.ts';
 import type { RestoreObservation } from './observed.ts';
+import type { VerifiedBackup } from './row.ts';
 
 function backupIn({ job }: RestoreObservation): BackupSide {
   const verified = job?.outcome?.report?.verified;
@@ -94,4 +95,13 @@ function whyKeyIsMissing(reason: Misfit, seen: RestoreObservation): string | und
     `the backup needs seal key ${lacking}, but ${uses}. Add that key with ` +
     `${load}, or restore into a new cluster that has it`
   );
+}
+
+/** What the status keeps of the verified backup. */
+export function verifiedBackup(seen: RestoreObservation): VerifiedBackup {
+  const { key, bytes, sealKeyId, rootSealKeyId, sealType, reachesOutside } = seen.job?.outcome?.report?.verified ?? {};
+  if (seen.wanted?.partial) return { key, bytes };
+  const fit = fitIn(seen);
+  const steps = fit.fits && fit.steps.length > 0 ? fit.steps : undefined;
+  return { key, bytes, sealKeyId, rootSealKeyId, sealType, reachesOutside, audit: seen.audit, steps };
 }

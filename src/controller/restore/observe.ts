@@ -8,6 +8,7 @@ import { awaitsPermit } from '../../model/permit.ts';
 import { isInitRestore, isPlanOnly, type JobPurpose, restoreJobName, restoresOf } from '../../model/restores.ts';
 import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
+import { whyNotIsolated } from '../model/shared-leases.ts';
 import { readUncachedPods } from '../model/uncached-pods.ts';
 import { auditAfterCheck, auditAfterReading, auditWaitOf } from './audit.ts';
 import { requireOriginal, requireSamePlugin } from './binding.ts';
@@ -94,6 +95,8 @@ async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Resto
   // A partial restore keeps the live keys and audit devices.
   if (isPlanOnly(ctx.restore)) return { due: 'plan', job: await observeJob(ctx, 'plan') };
   if (ctx.wanted.partial !== undefined) return observeLastJobs(ctx);
+  const open = whyNotIsolated(ctx, ctx.restore.status ?? {});
+  if (open !== undefined) return { obstacle: open, needsUser: true };
   const obstacle = await retiredKeyObstacle(ctx);
   if (obstacle !== undefined) return { obstacle };
   // Only now does the members' seal, which that Job uses, have a retired key.

@@ -39,6 +39,8 @@ export interface RestoreObservation {
   readonly wanted?: RestoreSpec;
   /** What has to finish first. */
   readonly obstacle?: string | undefined;
+  /** Whether only a person can end that obstacle. */
+  readonly needsUser?: true;
   /** What went wrong in this step. */
   readonly failure?: Failure | undefined;
   /** The Job that is due. */

@@ -6,10 +6,10 @@ import { clusterNameIn, type JobPurpose, type RestorePhase } from '../../model/r
 import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
 import { completedMessage, followUpIn } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
-import { fitIn, waivedIn, whyUnfit } from './fit.ts';
+import { verifiedBackup, waivedIn, whyUnfit } from './fit.ts';
 import type { RestoreObservation } from './observed.ts';
 import { PARTIAL_ENDS, PARTIAL_PLANNED, PARTIAL_UNCHANGED, partialStatus } from './partial-rows.ts';
-import { type Row, START_TIMEOUT_MS, type VerifiedBackup } from './row.ts';
+import { type Row, START_TIMEOUT_MS } from './row.ts';
 
 /** Milliseconds after which a server that was sent a snapshot has surely begun to apply it. */
 const APPLY_DELAY_MS = 15_000;
@@ -58,20 +58,6 @@ function obstacleIn({ absence, obstacle, failure }: RestoreObservation): string 
 
 const blocked = (seen: RestoreObservation): boolean => obstacleIn(seen) !== undefined;
 const reportOf = ({ job }: RestoreObservation): JobOutcome['report'] => job?.outcome?.report;
-const verifiedBackup = (seen: RestoreObservation): VerifiedBackup => {
-  const { key, bytes, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
-  if (seen.wanted?.partial) return { key, bytes };
-  const fit = fitIn(seen);
-  return {
-    key,
-    bytes,
-    sealKeyId,
-    rootSealKeyId,
-    sealType,
-    audit: seen.audit,
-    steps: fit.fits && fit.steps.length > 0 ? fit.steps : undefined,
-  };
-};
 const causeOf = ({ job }: RestoreObservation): string | undefined =>
   job?.outcome?.failure && sentence(job.outcome.failure);
 const during = (what: string, { job }: RestoreObservation): string =>
@@ -89,7 +75,11 @@ const BEFORE_THE_START: readonly Row[] = [
     message: (seen) => `could not start within an hour: ${obstacleIn(seen) ?? ''}`,
   },
   { when: ({ absence }) => absence !== undefined, next: 'Pending', message: ({ absence = '' }) => absence },
-  { when: blocked, message: (seen) => obstacleIn(seen) ?? '' },
+  {
+    when: blocked,
+    message: (seen) => obstacleIn(seen) ?? '',
+    keep: ({ needsUser }) => (needsUser ? { waitingForUser: true } : {}),
+  },
   {
     when: ({ failure }) => failure !== undefined,
     next: 'Failed',

@@ -19,7 +19,7 @@ export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart'
 /** The status fields that the verification of the backup sets. */
 export type VerifiedBackup = Pick<
   RestoreStatus,
-  'key' | 'bytes' | 'audit' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'steps' | 'partial'
+  'key' | 'bytes' | 'audit' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'reachesOutside' | 'steps' | 'partial'
 >;
 
 /** One row of the table in `phases.ts`: the first matching row of a phase decides. */

@@ -14,6 +14,7 @@ import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
+import { whyNotIsolated } from '../../model/shared-leases.ts';
 import { choiceAmong, confirmation, reportedChoice } from './candidates.ts';
 import {
   confirmsShutdown,
@@ -70,7 +71,7 @@ export function initProgressOf(
   if (question !== undefined) return withKeyNote(ctx, { ...question, backup }, keys);
 
   // Can this cluster start with it?
-  const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup);
+  const obstacle = misfit(ctx, backup, keys) ?? oldClusterRunning(ctx, first, backup) ?? sourceExists(ctx, backup);
   const failed = relevant.filter((search) => foundBy(search) === undefined && !isUnused(search));
   const unchecked = failed.map((search) => searchedFolder(ctx, search)).join(' and ') || undefined;
   const message = `starting the first member for ${backup.key}`;
@@ -365,4 +366,9 @@ function oldClusterRunning(ctx: ReadContext, first: StoreSearch, backup: FoundBa
     'Two clusters with the same data revoke and ' +
     `rotate each other's credentials. For a test, set spec.network.isolated. Otherwise shut the old one down first`;
   return offerChoice('SourceInUse', says, choiceAmong(ctx, first, []));
+}
+
+function sourceExists(ctx: ReadContext, backup: FoundBackup): InitProgress | undefined {
+  const message = whyNotIsolated(ctx, backup);
+  return message === undefined ? undefined : { reason: 'SourceInUse', message };
 }

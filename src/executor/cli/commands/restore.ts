@@ -8,6 +8,7 @@ import { parseDuration } from '../../../base/units.ts';
 import { flag, joinWords, sentences, words } from '../../../base/words.ts';
 import { PARTIAL_FLAGS, partialSelectionOf } from '../../../recovery/common/partial-flags.ts';
 import { namespaceIn } from '../../../recovery/common/paths.ts';
+import { outsideOfWhole } from '../../../recovery/views/outside-effects.ts';
 import { hasStore, openRepository } from '../../config/repository.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { loginCredentials } from '../../config/server-login.ts';
@@ -15,7 +16,7 @@ import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
 import { logInOnce } from '../../operations/restore/leader-session.ts';
 import { identifyLeader, planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
-import { requireTestServers } from '../../operations/restore/test-servers.ts';
+import { requireIsolation, requireTestServers } from '../../operations/restore/test-servers.ts';
 import { isTokenValid } from '../../operations/restore/token.ts';
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -64,6 +65,7 @@ export const restoreCommand: Command = {
     ...LATEST_SETTINGS,
     ...OPEN_SETTINGS,
     'test',
+    'isolated',
     'takeOver',
   ],
   options: [
@@ -84,9 +86,7 @@ export const restoreCommand: Command = {
     },
     {
       flags: '--dry-run',
-      description:
-        'verify backup, server and login, show the plan, and change nothing; with keys, ' +
-        'also name the secrets that would change',
+      description: 'check everything, show the plan, and change nothing; with keys, name the secrets that would change',
     },
     { flags: '--yes', description: 'do not ask, even if no backup can be made' },
     { flags: '--skip-backup', description: 'do not back up the current data' },
@@ -156,6 +156,7 @@ export const restoreCommand: Command = {
       }
       if (options.dryRun === true) return await dryRun(input, restore);
       const plan = await planRestore(restore);
+      requireIsolation(settings, outsideOfWhole(plan.archive));
       const trial = await tryKeys(input, restore);
       requireSigned(trial, plan.archive);
       return await replace(input, { restore, plan, trial }, { ...stated, destination });

@@ -73,6 +73,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       members: archive.members.length === 0 ? undefined : archive.members.map(({ id }) => id),
       hasAuditDevices,
       databaseBytes: archive.databaseBytes,
+      reachesOutside: archive.reachesOutside,
       earlierVersions: await findEarlierVersions(source, manifest, input),
       ...side,
       ...(doubts[0] && { doubt: { reason: doubts[0].reason, alternative: doubts[0].alternative } }),

@@ -7,6 +7,7 @@ import { joinWords, sentences, warning, type Words, words } from '../../../base/
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { requireRestrictionsKept } from '../../../recovery/common/partial-flags.ts';
 import { namespaceIn } from '../../../recovery/common/paths.ts';
+import { outsideOfPartial } from '../../../recovery/views/outside-effects.ts';
 import { describePartialPlan } from '../../../recovery/views/partial/plan.ts';
 import { machineSettings } from '../../config/sandbox.ts';
 import { missingSetting } from '../../config/settings.ts';
@@ -18,6 +19,7 @@ import { RequestsRun } from '../../operations/partial-restore/slow-requests.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
 import { describeSides } from '../../operations/restore/plan.ts';
 import type { RestoreInput } from '../../operations/restore/restore.ts';
+import { requireIsolation } from '../../operations/restore/test-servers.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { repeatWith } from '../choice.ts';
@@ -66,6 +68,7 @@ export async function restorePartly(
   });
   const planned = { input, restore, prepared };
   if (prepared.plan.items.length === 0) return nothingToRestore(planned);
+  requireIsolation(settings, outsideOfPartial(prepared.plan.items));
   if (options.dryRun === true) {
     const data = { dryRun: true, ...reportOfPartial(planned, { state: 'Unchanged' }) };
     return { data, text: words`${planText(planned)}\n\nDry run: ${UNCHANGED}.` };

@@ -8,6 +8,7 @@ import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.t
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
 import { cloneWarning, describeRestorePlan, type RestorePlan } from '../../operations/restore/plan.ts';
 import { planRestore, requirePermission, requireTarget, type RestoreInput } from '../../operations/restore/restore.ts';
+import { requireIsolation } from '../../operations/restore/test-servers.ts';
 import type { CommandInput, CommandResult } from '../command.ts';
 import { auditLines } from './audit.ts';
 import { tryPreview } from './preview.ts';
@@ -66,6 +67,7 @@ export async function dryRun(input: CommandInput, restore: RestoreInput): Promis
   const trial = await tryKeys(input, restore);
   const { liveKeys, ...preview } = await tryPreview(restore, trial);
   const plan = await planRestore({ ...restore, liveKeys });
+  requireIsolation(input.settings, outsideOfWhole(plan.archive));
   requireSigned(trial, plan.archive);
   await requirePermission(restore, plan);
   const { backup, archive, target, waived, keys } = plan;

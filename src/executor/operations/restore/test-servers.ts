@@ -1,4 +1,8 @@
-/** Keeps `restore --test` away from the cluster's own servers. Such a restore replaces data, and leaves no record. */
+/**
+ * Keeps `restore --test` away from the cluster's own servers, and from the systems whose users it manages. Such a
+ * restore replaces data, and leaves no record.
+ */
+import type { Settings } from '../../../api/settings.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -33,6 +37,19 @@ export async function requireTestServers(
       ),
     });
   }
+}
+
+/**
+ * Refuses a drill that could change other systems, unless the user has stated that its servers cannot reach them.
+ * @param effects what the restored data does in other systems, in sentences
+ * @throws {Failure} `network-open`
+ */
+export function requireIsolation({ test, isolated }: Settings, effects: readonly string[]): void {
+  if (test !== true || isolated === true || effects.length === 0) return;
+  const harm = 'test servers with this backup would revoke or change credentials that production uses';
+  throw new Failure('network-open', `nothing was restored: ${harm}`, {
+    hint: words`Block their way to databases and other systems with a firewall, and then add ${flag('isolated')}.`,
+  });
 }
 
 /**
