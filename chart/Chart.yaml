@@ -17,9 +17,9 @@ annotations:
   artifacthub.io/operatorCapabilities: Full Lifecycle
   artifacthub.io/images: |
     - name: openbao-operator
-      image: openbao/openbao-operator:v0.7.0
+      image: localhost/openbao/openbao-operator:v0.7.0
     - name: backup-executor
-      image: openbao/backup-executor:v0.7.0
+      image: localhost/openbao/backup-executor:v0.7.0
     - name: openbao
       image: openbao/openbao:2.7.4
   artifacthub.io/crds: |

@@ -256,3 +256,6 @@ MEMBER-1: A restore names a server that was removed from its cluster before it s
 FILE-1: A file that is no snapshot is named for what it is, and none of it reaches a server.
 CHECK-1: check passes a login without the policy default that backups succeed with, and fails one that may not read a snapshot.
 ISOLATED-1: A backup with engines for other systems goes into test servers, or into a second cluster beside the first, only after a statement about isolation.
+REKEY-1: After a rekey of a Shamir seal, the next backup and list say which backups need the earlier unseal keys.
+MOUNT-1: A backup into a folder on a mount point of fstab that is not mounted is stored, and its run fails.
+UNDO-1: A restore backs up the data that it replaces, with or without a terminal, or needs a yes or --skip-backup, unless the servers have no data.

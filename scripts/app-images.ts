@@ -23,11 +23,11 @@ export type AppImages = Readonly<Record<'openbao-operator' | 'backup-executor', 
 /** The images of this checkout. */
 export const APP_IMAGES = appImages(`v${RELEASE ?? packageJson.version}`);
 
-/** Our own images with a tag. */
+/** Our own images with a tag. Without `localhost`, a node would pull whatever somebody publishes under that name. */
 export function appImages(tag: string): AppImages {
   return {
-    'openbao-operator': `openbao/openbao-operator:${tag}`,
-    'backup-executor': `openbao/backup-executor:${tag}`,
+    'openbao-operator': `localhost/openbao/openbao-operator:${tag}`,
+    'backup-executor': `localhost/openbao/backup-executor:${tag}`,
   };
 }
 

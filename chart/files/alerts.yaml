@@ -60,7 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The latest backup of {{ $labels.namespace }}/{{ $labels.name }} may not be restorable ({{ $labels.reason }})
-          description: A rehearsal failed or is overdue, or the seal key is missing or not saved. kubectl openbao status prints the fix.
+          description: A rehearsal failed or is overdue, or the seal key is missing or not saved. Do not rely on the backups until that is fixed.
           runbook_url: docs/runbooks/backup-not-restorable.md
       - alert: OpenBaoBackupUnusable
         expr: |-

@@ -194,6 +194,12 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     'needs spec.backup',
   ],
   [
+    'no token of a seal',
+    spec({ unseal: { type: 'transit', config: { key_name: 'bao', token: 'env://TOKEN' } } }),
+    spec({ unseal: { type: 'transit', config: { key_name: 'bao', token: 's.secret' } } }),
+    'would be readable in this resource and in a ConfigMap',
+  ],
+  [
     'a rehearsal before upgrades',
     spec({ upgrade: { rehearse: true } }),
     spec({ upgrade: { rehearse: true }, backup: undefined }),

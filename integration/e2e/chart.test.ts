@@ -230,6 +230,8 @@ test('one registry, pull secrets and digests reach every image', async () => {
     'crds.install=false',
     'global.imageRegistry=registry.example.com',
     'global.imagePullSecrets[0].name=keys',
+    'image.repository=openbao/openbao-operator',
+    'executor.image.repository=openbao/backup-executor',
     ...['image', 'executor.image'].map((image) => `${image}.digest=${digest}`),
     `openbao.image.digests.1\\.2\\.3=${digest}`,
   );
@@ -390,7 +392,11 @@ test('as a subchart it accepts foreign global values and an enabled switch', () 
     const values = {
       global: { cattle: { clusterId: 'x' }, imageRegistry: 'registry.example.com' },
       // null removes a default.
-      'openbao-operator': { enabled: true, controller: { replicas: 2, podLabels: null } },
+      'openbao-operator': {
+        enabled: true,
+        image: { repository: 'openbao/openbao-operator' },
+        controller: { replicas: 2, podLabels: null },
+      },
     };
     await writeFile(join(folder, 'values.yaml'), stringify(values));
     const text = await run('helm', ['template', 'bao', folder, '--kube-version=1.34']);

@@ -40,7 +40,7 @@ test('one that it drops again is not called restored', async () => {
   expect(await openbao().secret('greeting')).toBe('later');
 });
 
-test('without a terminal, the current data is backed up first, and a restore that cannot do that is refused', async () => {
+test('UNDO-1: without a terminal the data is backed up first, and a restore that cannot do that is refused', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   const token = await openbao().adminToken();
   await openbao().setSecret('greeting', 'backed up');

@@ -79,7 +79,7 @@ async function initialize(workspace: Workspace, name: ServerName, address: strin
     readonly unseal_keys_b64: readonly string[];
     readonly root_token: string;
   };
-  await writeFile(join(workspace.folder, UNSEAL_KEYS), keys.join('\n'));
+  await writeFile(join(workspace.folder, UNSEAL_KEYS), keys.join('\n'), { mode: 0o600 });
   await workspace.type(`${name} write sys/unseal key=@${UNSEAL_KEYS}`, { env });
   const access = { ...env, BAO_TOKEN: token, VAULT_TOKEN: token };
   // It serves once it has elected itself.

@@ -103,6 +103,8 @@ export const manifestSchema = z.object({
     keyId: z.string().optional(),
     /** The key that encrypts the stored root key; absent if the seal names none, and in backups of earlier releases. */
     rootKeyId: z.string().optional().catch(undefined),
+    /** Of a Shamir seal: digests of its two encrypted keys, which show a rekey; absent in backups before 0.7.0. */
+    storedKeys: z.object({ root: z.string(), unseal: z.string() }).optional().catch(undefined),
   }),
   started: time,
   finished: time,
@@ -157,7 +159,7 @@ export function describeArchive(
   archive: VerifiedArchive,
   sealType: string,
 ): Pick<BackupManifest, 'bytes' | 'sha256' | 'entries' | 'raft' | 'contents' | 'seal'> {
-  const { bytes, sha256, entries, raft, members, membersIndex, sealKeyId, rootKeyId } = archive;
+  const { bytes, sha256, entries, raft, members, membersIndex, sealKeyId, rootKeyId, storedKeys } = archive;
   return {
     bytes,
     sha256,
@@ -168,6 +170,8 @@ export function describeArchive(
       type: sealType,
       ...(sealKeyId !== undefined && { keyId: sealKeyId }),
       ...(rootKeyId !== undefined && { rootKeyId }),
+      // A migration to another seal leaves the entry of the unseal keys behind.
+      ...(sealType === 'shamir' && storedKeys && { storedKeys }),
     },
   };
 }

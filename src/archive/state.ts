@@ -1,3 +1,4 @@
+import { digestOf } from '../base/digest.ts';
 import { listsAuditDevices } from './audit-tables.ts';
 import { Census, type EngineContents, type StateContents, type StoredIds } from './census.ts';
 import { hasAt } from './key-patterns.ts';
@@ -25,6 +26,8 @@ const MAX_FIELD_BYTES = 65_536;
 const PAGE_BYTES = 4_096;
 /** The root key, encrypted by the seal. */
 const ROOT_KEY = Buffer.from('core/hsm/barrier-unseal-keys');
+/** The combined unseal keys of a Shamir seal, encrypted. */
+const UNSEAL_KEY = Buffer.from('core/shamir-kek');
 
 /** The contents of `state.bin`. All fields are absent if its format is unknown. */
 export interface StateSummary {
@@ -41,6 +44,8 @@ export interface StateSummary {
   readonly reachesOutside?: true;
   /** The seal key that encrypts the stored root key, if the seal names it. */
   readonly rootKeyId?: string;
+  /** With a Shamir seal: digests of the root key and of the unseal keys, each as it is stored, which is encrypted. */
+  readonly storedKeys?: { readonly root: string; readonly unseal: string };
   readonly hasAuditDevices?: boolean;
   /** The least size of the database that a restore makes of it. */
   readonly databaseBytes?: number;
@@ -53,6 +58,7 @@ export class StateReader {
   #kept = Buffer.alloc(0);
   #skip = 0;
   #rootKeyId: string | undefined;
+  readonly #digests: { root?: string; unseal?: string } = {};
   #hasAuditDevices = false;
   #databaseBytes = 0;
   #isKnown = true;
@@ -79,6 +85,7 @@ export class StateReader {
     if (contents === undefined) return {};
     const { lasting, engines, ids, sealableNamespaces } = this.#census;
     const rootKeyId = this.#rootKeyId;
+    const { root, unseal } = this.#digests;
     return {
       contents,
       lasting,
@@ -88,6 +95,7 @@ export class StateReader {
       ...(this.#census.hasStaticRoles && { hasStaticRoles: true }),
       ...(this.#census.reachesOutside && { reachesOutside: true }),
       ...(rootKeyId !== undefined && { rootKeyId }),
+      ...(root && unseal && { storedKeys: { root, unseal } }),
       hasAuditDevices: this.#hasAuditDevices,
       databaseBytes: this.#databaseBytes,
     };
@@ -106,9 +114,9 @@ export class StateReader {
         this.#isKnown = false;
         return bytes;
       }
-      if (isRootKey(entry)) {
+      if (isStoredKey(entry)) {
         if (entry.end > bytes.length) break;
-        this.#rootKeyId = sealKeyId(valueOfEntry(bytes, entry));
+        this.#addStoredKey(entry.key, valueOfEntry(bytes, entry));
       }
       if (listsAuditDevices(entry.key, entry.end - entry.keyEnd)) this.#hasAuditDevices = true;
       this.#census.add(entry.key, entry.end - entry.keyEnd);
@@ -120,6 +128,12 @@ export class StateReader {
     this.#kept = Buffer.from(bytes.subarray(at));
     return bytes.subarray(0, at);
   }
+
+  #addStoredKey(key: Buffer, value: Buffer): void {
+    const isRoot = key.equals(ROOT_KEY);
+    if (isRoot) this.#rootKeyId = sealKeyId(value);
+    this.#digests[isRoot ? 'root' : 'unseal'] = digestOf(value);
+  }
 }
 
 /**
@@ -130,9 +144,11 @@ function leastStoredSize(entryBytes: number): number {
   return entryBytes < PAGE_BYTES / 4 ? 2 * entryBytes : entryBytes;
 }
 
-function isRootKey({ key, keyEnd, end }: Entry): boolean {
-  return key.length === ROOT_KEY.length && hasAt(key, ROOT_KEY) && end - keyEnd <= MAX_FIELD_BYTES;
+function isStoredKey({ key, keyEnd, end }: Entry): boolean {
+  return (isKey(key, ROOT_KEY) || isKey(key, UNSEAL_KEY)) && end - keyEnd <= MAX_FIELD_BYTES;
 }
+
+const isKey = (key: Buffer, wanted: Buffer): boolean => key.length === wanted.length && hasAt(key, wanted);
 
 /** The entry that begins at an index; undefined if its key is not complete yet. */
 export function entryAt(bytes: Buffer, at: number): Entry | 'unknown' | undefined {

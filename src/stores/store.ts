@@ -27,6 +27,8 @@ export interface ObjectStore extends AsyncDisposable {
   readonly parallel: { readonly parts: number; readonly because?: string };
   /** The versions of the bucket's objects. Only S3 has them. */
   readonly versions?: Versions;
+  /** Why what is stored does not end up where the user has set it up. Only a folder can tell. */
+  findMisplacement?(): Promise<Failure | undefined>;
   /** For people: why this store would one day list only a part of a folder. Known after the first requests. */
   readonly listingLimit?: string | undefined;
   /** Whether {@link head} finds each folder as an empty object. Known after the first request. */

@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { foreign, nonEmptyText, secretRef, shaped, withRules } from '../schema.ts';
+import type { foreign } from '../schema.ts';
+import { nonEmptyText, secretRef, shaped, withRules } from '../schema.ts';
 
 const plugin = withRules(
   z.object({
@@ -42,15 +43,42 @@ const plugin = withRules(
   },
 );
 
+/** The options of seals that are credentials or keys. */
+export const SECRET_OPTIONS = [
+  ...['token', 'secret_key', 'session_token', 'client_secret', 'access_secret', 'pin'],
+  ...['current_key', 'previous_key'],
+] as const;
+
+/** A value that only says where a secret is. */
+export const POINTS_TO_SECRET = '^(env|file)://';
+
+/** Why {@link SECRET_OPTIONS} are refused, and what to do. */
+export const SECRET_IN_CONFIG =
+  'would be readable in this resource and in a ConfigMap: put it into the Secret of unseal.credentialsSecretRef, ' +
+  'under the name of its environment variable';
+
+const secretOption = withRules(z.string().max(1_024), {
+  rule: `self.matches('${POINTS_TO_SECRET}')`,
+  message: `a secret ${SECRET_IN_CONFIG}`,
+})
+  .optional()
+  .describe('Only as env://NAME or file://PATH.');
+
+const config = z
+  .looseObject(Object.fromEntries(SECRET_OPTIONS.map((name) => [name, secretOption])))
+  .optional()
+  .meta({
+    description:
+      'Options of the seal stanza. Secrets go into credentialsSecretRef. For static, the operator creates a key in a ' +
+      'Secret.',
+    'x-kubernetes-preserve-unknown-fields': true,
+  }) as z.ZodType as ReturnType<typeof foreign>;
+
 /** `unseal` in the `spec` of an OpenBaoCluster. */
 export const unsealSchema = withRules(
   z.object({
     type: nonEmptyText('Type of the seal: static, transit, awskms, gcpckms, azurekeyvault, …').default('static'),
-    config: foreign(
-      'Options of the seal stanza. They are stored in a ConfigMap: put secrets in credentialsSecretRef. ' +
-        'For static, the ' +
-        'operator creates a key in a Secret.',
-    ),
+    config,
     plugin: plugin
       .optional()
       .describe(

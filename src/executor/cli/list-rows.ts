@@ -9,6 +9,7 @@ import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts
 import { latestForProgram } from '../../history/products.ts';
 import type { Kept, RetentionPlan } from '../../history/retention.ts';
 import { plainReason, reasonLabels } from '../../history/retention-reasons.ts';
+import { needsEarlierKeys, noteOnEarlierKeys } from '../../history/unseal-keys.ts';
 import type { LatestQuery, LatestVerdict } from '../../history/verdict.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
@@ -85,6 +86,7 @@ function marker(
     ...(backup.archived === true ? [MARKS.archived] : []),
     ...(withLostData.has(backup.key) && !earlier.has(backup) ? ['has data that newer ones lack'] : []),
     ...(earlier.has(backup) ? ['earlier cluster'] : []),
+    ...(latest && needsEarlierKeys(backup, latest) ? ['other unseal keys'] : []),
     ...(isFuture(backup.finished, viewer.now) ? [MARKS.future] : []),
   ];
 }
@@ -99,6 +101,7 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: La
     ...notesOnLatest(catalogue, viewer, verdict),
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.words),
     ...notesOnProducts(backups, viewer),
+    ...noteOnEarlierKeys(backups, verdict.latest),
   ];
 }
 

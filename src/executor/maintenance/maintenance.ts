@@ -10,6 +10,7 @@ import { field, joinWords, type Words, words } from '../../base/words.ts';
 import { isOriginalUpload } from '../../history/order.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
+import { needsEarlierKeys, noteOnEarlierKeys } from '../../history/unseal-keys.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
 import { isArchiveClass } from '../../stores/store.ts';
 import { type Catalogue, endOfAges } from '../repository/catalogue.ts';
@@ -120,6 +121,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
       ...checked.notes,
       ...noteOnFirstBackup(plan, policy, backups, made),
       ...noteOnClock(plan, catalogue, made),
+      ...noteOnRekey(backups, made),
     );
     const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
     await applyPlan(
@@ -167,6 +169,12 @@ function noteOnClock({ held }: RetentionPlan, { backups, modified }: Catalogue, 
       'store, so this backup is dated before earlier ones, and accepting it may not end the alarm. ' +
       'Correct the clock, and back up again.',
   ];
+}
+
+/** The note of the first backup after a rekey. `list` has it for as long as it holds. */
+function noteOnRekey(backups: readonly BackupManifest[], made: BackupManifest): string[] {
+  const previous = backups.findLast(({ key }) => key < made.key);
+  return previous && needsEarlierKeys(previous, made) ? noteOnEarlierKeys(backups, made) : [];
 }
 
 function findingsIn({ held, holdsAll = false, keptLosses }: Partial<RetentionPlan> = {}): Pick<

@@ -101,6 +101,11 @@ export class Repository implements AsyncDisposable {
     return this.#store.parallel.because;
   }
 
+  /** See {@link ObjectStore.findMisplacement}. */
+  async findMisplacement(): Promise<Failure | undefined> {
+    return this.#store.findMisplacement?.();
+  }
+
   /** See {@link StorePace.lastDelivery}. */
   get lastDelivery(): number {
     return this.#pace.lastDelivery ?? 0;

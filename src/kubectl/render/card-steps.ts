@@ -30,11 +30,11 @@ export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }:
 }
 
 /**
- * Whether an image of the executor has the name that a clone builds. Docker would look for it in an account on Docker
- * Hub that is not ours, and run what it finds beside the seal key.
+ * Whether an image of the executor has the name that a clone builds. Without its `localhost`, Docker would look for it
+ * in an account on Docker Hub that is not ours, and run what it finds beside the seal key.
  */
 export function isLocalBuild(executorImage: string): boolean {
-  return /^((index\.)?docker\.io\/)?openbao\//.test(executorImage);
+  return /^(((index\.)?docker\.io|localhost)\/)?openbao\//.test(executorImage);
 }
 
 /** The steps from an empty folder to a server with the data of a backup. */
@@ -98,7 +98,7 @@ const FILES: ReadonlySet<string> = new Set(['credentials.json', 'caCert']);
 
 function keysFor({ credentials: { keys }, seal }: Card): string[] {
   return [
-    `mkdir data${keys.length > 0 ? ' credentials' : ''}`,
+    `umask 077; mkdir data${keys.length > 0 ? ' credentials' : ''}`,
     ...keys.map((key) => (FILES.has(key) ? `cp … credentials/${key}` : `printf %s '…' > credentials/${key}`)),
     ...(seal.type === 'static' ? staticKeysFor(seal) : []),
     ...(hasVariables(seal) ? [`cp … seal.env`] : []),

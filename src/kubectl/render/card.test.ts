@@ -270,6 +270,7 @@ test('KEYFILE-6: the card takes its key from the key file, also from one that wa
 });
 
 test.each([
+  ['localhost/openbao/backup-executor:v0.7.0', true],
   ['openbao/backup-executor:v0.2.0', true],
   ['docker.io/openbao/backup-executor:v0.2.0', true],
   ['registry.example.com/openbao/backup-executor:v0.2.0', false],

@@ -9,6 +9,7 @@ import { PartUpload } from '../common/upload.ts';
 import { CREDENTIALS } from '../common/wording.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, StoreAccess, Upload } from '../store.ts';
 import { codeOf, fileFailure, Folder } from './folder.ts';
+import { unmountedFailure } from './mounts.ts';
 import { FileUpload } from './upload.ts';
 
 /** Bytes that are read at a time. */
@@ -42,6 +43,10 @@ export class FileStore implements ObjectStore {
   async begin(key: string, signal: AbortSignal): Promise<Upload> {
     const steps = await untilAborted(() => FileUpload.begin(this.#folder, key), signal);
     return new PartUpload(steps, { ...this.#options, key, concurrency: 1, maxParts: Infinity, signal });
+  }
+
+  findMisplacement(): Promise<Failure | undefined> {
+    return unmountedFailure(this.#folder.root);
   }
 
   async putNew(key: string, body: Buffer, signal: AbortSignal): Promise<void> {

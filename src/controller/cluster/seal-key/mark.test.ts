@@ -8,7 +8,7 @@ import { deleteMember } from '../replace.ts';
 import { markBeforeRestore } from './mark.ts';
 
 const [OLD, NEW] = ['old', 'new'].map(digestOf) as [string, string];
-const BOTH = { previous_key_id: OLD, previous_key: 'b2xk' };
+const BOTH = { previous_key_id: OLD, previous_key: 'env://OLD_KEY' };
 const { signal } = new AbortController();
 
 /** A cluster with one member whose seal key changes from `old` to `new`. */

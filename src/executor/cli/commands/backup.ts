@@ -101,11 +101,12 @@ export const backupCommand: Command = {
     const uploadNote = settings.concurrency === undefined ? undefined : repository.uploadNote;
     const notes = [made.warning, rootKeyNote(made), uploadNote, ...done.notes].filter((each) => each !== undefined);
     const remarks = [...notes.map((each) => note(each, '  ')), ...alarmsOf(done, settings, flags)];
+    const failure = (await repository.findMisplacement()) ?? done.failure;
     return {
       data: dataOf(made, { ...done, notes }),
       text: textOf(made, done, remarks, isTerminal),
       brief: joinWords(remarks, '\n'),
-      ...(done.failure === undefined ? {} : { failure: done.failure }),
+      ...(failure && { failure }),
     };
   },
 };

@@ -66,7 +66,7 @@ export const copyCommand: Command = {
     const plan = { policy, origin, accepted, addresses, now: now() };
     const onBytes = withGarbageCollection(progress);
     const done = await copyBackups({ source, destination, ...plan, dryRun, log, progress: onBytes, signal });
-    const failure = skippedFailure(done) ?? done.failure;
+    const failure = await failureOf(done, destination);
     const copy = summarize(done, plan);
     // A loss is accepted for the cluster, so in the source's settings unless the file has its own.
     const accepting = accepted === settings.acceptedBackup ? settings : to;
@@ -109,6 +109,10 @@ function summarize(
     latest: latest && { key: latest.key, finished: latest.finished.toISOString() },
     ...(skipped.size > 0 && { skipped: [...skipped.keys()].slice(0, NAMED) }),
   };
+}
+
+async function failureOf(done: CopyResult, destination: Repository): Promise<Failure | undefined> {
+  return (await destination.findMisplacement()) ?? skippedFailure(done) ?? done.failure;
 }
 
 function skippedFailure({ skipped }: CopyResult): Failure | undefined {
