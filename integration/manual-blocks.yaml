@@ -404,7 +404,7 @@ docs/start/first-cluster.md:
   2. Start OpenBao: e2e/samples.test.ts
   3. Write a secret, and back up: e2e/samples.test.ts
   4. Lose the secret, and get it back: e2e/samples.test.ts
-  5. Prepare for the loss of the cluster: e2e/samples.test.ts
+  5. Rehearse a restore: e2e/samples.test.ts
   6. Restore into a second cluster: e2e/samples.test.ts
   What next:
     notTyped: all tests share that cluster

@@ -34,7 +34,7 @@ export function commandsOf({ executors, folder }: Bench): Command[] {
       name: `restore${executor.suffix}`,
       stores: ['s3'],
       needs: 'backup',
-      run: (setup: Setup) => untilRestored(setup, () => measureExecutor(executor, 'restore', setup.env)),
+      run: (setup: Setup) => untilRestored(setup, () => measureExecutor(executor, 'restore --skip-backup', setup.env)),
     })),
     ...executors.map((executor) => ({
       name: `rehearse${executor.suffix}`,

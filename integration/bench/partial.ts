@@ -79,12 +79,12 @@ async function benchSize(bench: Bench, executor: Executor): Promise<void> {
   const env = await sandboxEnv(bench.folder, setup);
   const backup = await timed(executor, env, 'backup');
   const key = backup.report.backup?.key ?? '';
-  const whole = await timed(executor, env, 'restore', key);
+  const whole = await timed(executor, env, 'restore', key, '--skip-backup');
   await server.request('DELETE', 'sys/mounts/secret');
   const small = await timed(executor, env, 'restore', key, '--only=secret');
   strictEqual(await server.secret(CANARY.name), CANARY.value);
   // Disabling that engine would take an hour.
-  await timed(executor, env, 'restore', empty);
+  await timed(executor, env, 'restore', empty, '--skip-backup');
   const large = await timed(executor, env, 'restore', key, '--only=large');
   await server.read(secrets.mount + nameOf(secrets.count - 1));
   printHeader('command', 's', 'peak MiB', 's from the last snapshot', '× (backup + restore)', 'window ms');

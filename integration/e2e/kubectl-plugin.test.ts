@@ -318,11 +318,7 @@ test('shows the problem of a broken cluster, with the command for it', async () 
   const target = { ...backup.target, credentialsSecretRef: { name: 'nowhere' } };
   await applyCluster(space(), 'secretless', { replicas: 1, backup: { ...backup, target } });
   await applyCluster(space(), 'stuck', { replicas: 1, image: missingImage(laterVersion(1)) });
-  await untilCondition(space(), 'secretless', {
-    type: 'BackupReady',
-    status: 'False',
-    reason: 'SecretNotUsable',
-  });
+  await untilCondition(space(), 'secretless', { type: 'Initialized', status: 'False', reason: 'SourceUnusable' });
   const { attention } = await overview('secretless');
   const commands = attention.flatMap((advice) => advice.commands);
   expect(commands.join()).toContain('kubectl create secret generic nowhere --from-literal=accessKeyId=');

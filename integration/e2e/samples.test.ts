@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { examplesFor } from '../../scripts/docs/examples.ts';
 import { shared } from '../servers/shared.ts';
+import { untilCondition } from './harness/managed.ts';
 import { typeExample } from './harness/manual.ts';
 import { TestNamespace } from './harness/namespace.ts';
 import { Terminal } from './harness/terminal.ts';
@@ -37,10 +38,12 @@ test("the README shows the tutorial's manifest", async () => {
 });
 
 test('the commands of the tutorial recover a secret, rehearse, and read the secret from a restored backup', async () => {
-  await type('2. Start OpenBao', 2);
+  await type('2. Start OpenBao', 3);
+  await untilCondition(space(), 'bao', { type: 'BackupRestorable', status: 'Unknown' });
+  await type('2. Start OpenBao', 1);
   await type('3. Write a secret, and back up', 3);
   expect(await type('4. Lose the secret, and get it back', 3)).toMatch(/\nhello from the backup\s*$/);
-  expect(await type('5. Prepare for the loss of the cluster', 3)).toContain('job.batch/rehearse-now condition met');
+  expect(await type('5. Rehearse a restore', 1)).toContain('job.batch/rehearse-now condition met');
   expect(await type('6. Restore into a second cluster', 2)).toMatch(/\nhello from the backup\s*$/);
   // The restored data contains the operator's login for the cluster `bao`.
   const message = await space().kubectl('get', 'openbaorestore/copy', '--output=jsonpath={.status.message}');

@@ -67,7 +67,7 @@ test.concurrent('PARTIAL-6: latest has what a partial restore has put right, and
   const monday = await site.backUp();
   await site.shell(`bao write app/db password=wrong; ${repeat(60, 'bao write app/junk$n v=$n')}`);
   const tuesday = await site.backUp();
-  const { partial } = await reportOf(site, 'restore', monday, '--only=app');
+  const { partial } = await reportOf(site, 'restore', monday, '--reset=app');
   const { verdict, held, keptLosses, inventory } = await reportOf(site, 'list');
   expect([verdict?.latest, held, keptLosses, inventory?.count]).toEqual([
     partial?.closingBackup,

@@ -6,7 +6,7 @@ import type { Kind, KubeObject } from '../../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { send } from '../../servers/http.ts';
 import { shared } from '../../servers/shared.ts';
-import { applyCluster, untilCondition } from '../harness/managed.ts';
+import { applyCluster, chooseEmptyStart, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, operatorSpace, RELEASE } from '../harness/release.ts';
 
@@ -43,6 +43,7 @@ test('a restarted operator changes nothing in idle clusters, and sends few reque
   const names = Array.from({ length: CLUSTERS }, (_none, index) => `idle-${index}`);
   // The pods are unschedulable: only the objects matter here.
   for (const name of names) await applyCluster(space(), name, { nodeSelector: { nowhere: 'yes' }, backup });
+  for (const name of names) await chooseEmptyStart(space(), name);
   for (const name of names) await untilCondition(space(), name, { type: 'Ready', status: 'False' });
   await using operator = await operatorSpace();
   await sleep(5_000);

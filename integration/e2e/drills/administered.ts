@@ -6,6 +6,7 @@ import { API_PORT, namesOf } from '../../../src/model/names.ts';
 import { OpenBaoNode } from '../../../src/openbao/node.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import type { TestNamespace } from '../harness/namespace.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import type { StoreInCluster } from '../harness/stores/store.ts';
 
 /** A client with the administrator's token. */
@@ -21,6 +22,7 @@ export async function administeredCluster(space: TestNamespace, store: StoreInCl
     backup: { schedule: '0 3 1 1 *', target, retention: { maxCount: 30 } },
   });
   await untilCondition(space, 'bao', { type: 'BackupHealthy', status: 'True' });
+  await markKeysSaved(space.client, space.name);
   const names = namesOf({ metadata: { name: 'bao', namespace: space.name, uid: '', generation: 1 } });
   const textOf = async (name: string, key: string): Promise<string> =>
     textIn(await space.until(Secret, name, 'exists', () => true), key) ?? '';

@@ -6,7 +6,7 @@ import { type Stored } from '../../../src/kube/object.ts';
 import { until } from '../../servers/until.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { writeManifests } from '../harness/git.ts';
-import { untilCondition } from '../harness/managed.ts';
+import { chooseEmptyStart, untilCondition } from '../harness/managed.ts';
 import type { TestNamespace } from '../harness/namespace.ts';
 import type { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, type Terminal } from '../harness/terminal.ts';
@@ -86,6 +86,16 @@ export class BlueGreenCluster {
     const started = performance.now();
     const env = { volumes: disks.join(' ') };
     await runSection(this.#terminal(), 'The namespace is lost, and its disks are kept', { env });
+    return started;
+  }
+
+  /** Like {@link comeBackWith}, but an empty start is chosen before the operator sees the disks. */
+  async comeBackEmpty(disk: string, ofBackup: object = {}): Promise<number> {
+    await this.manifest({ paused: true }, ofBackup);
+    const started = await this.comeBackWith(disk);
+    await chooseEmptyStart(this.#space(), 'bao');
+    await this.manifest({}, ofBackup);
+    expect(await this.#terminal().type('kubectl apply --filename=manifests/')).toEqual(succeeds());
     return started;
   }
 

@@ -79,9 +79,8 @@ test('INIT-11: with both disks freed, status and rescue lead from the retired di
   await chooseGreenDisk('The first printed command was run', started);
 }, 900_000);
 
-test('INIT-11: without initFrom the cluster starts empty, and status leads to the green disk before the restore', async () => {
-  await bao.manifest({}, { suspend: true });
-  const started = await bao.comeBackWith(disks.green);
+test('INIT-11: after an empty start, status leads to the green disk before the restore', async () => {
+  const started = await bao.comeBackEmpty(disks.green, { suspend: true });
   await untilCondition(space(), 'bao', { type: 'PredecessorBackups', status: 'True' });
   left.push(...(await bao.volumes()));
   await typeFirst(await bao.status('A lone green disk without initFrom', started), `"volumeName":"${disks.green}"`);

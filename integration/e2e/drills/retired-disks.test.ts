@@ -56,12 +56,16 @@ test('INIT-9: the retired disk is left alone if it is freed too', async () => {
   await expectGreenDisk('Both disks are freed', await bao.comeBackWith(disks.retired, disks.green));
 }, 900_000);
 
-test('INIT-8, RESCUE-1: without initFrom the retired disk does not serve and is not rescued, and the printed command leads to the newer data', async () => {
+test('INIT-9, INIT-13: the green disk is taken without initFrom too', async () => {
   await bao.manifest();
+  await expectGreenDisk('Both disks are freed, without initFrom', await bao.comeBackWith(disks.green));
+}, 900_000);
+
+test('INIT-8, RESCUE-1: after an empty start the retired disk does not serve and is not rescued, and the printed command leads to the newer data', async () => {
   // The retired disk is still free.
-  const started = await bao.comeBackWith(disks.green);
+  const started = await bao.comeBackEmpty(disks.green);
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'BackupAhead' });
-  const output = await bao.status('Both disks are freed, without initFrom', started);
+  const output = await bao.status('Both disks are freed, after an empty start', started);
   const text = output.replace(/\s+/g, ' ');
   expect(text).toMatch(/a backup is ahead of the disks: \S+ was made by bao-green-0/);
   expect(text).toContain('kubectl openbao rescue bao --allow-behind');

@@ -51,7 +51,7 @@ const CORRECTION = `bao delete sys/raw/sys/policy/teams; ${denying('shop/web')}`
 async function apply(spec: object): Promise<void> {
   const fixed = { replicas: 1, resources: CPU_SHARE, configuration: { raw_storage_endpoint: true } };
   const backup = { target: made.target, retention: { maxCount: 1 } };
-  const all = { ...fixed, backup, deletionPolicy: 'Delete', upgrade: { rehearse: true }, ...spec };
+  const all = { ...fixed, backup, deletionPolicy: 'Delete', ...spec };
   await writeManifests(terminal(), all as never, s3());
   await type(SYNC_FROM_GIT);
 }
@@ -91,7 +91,7 @@ test(
 );
 
 test(
-  'UPG-4: an upgrade waits for its image and for equal answers, and goes on once the policy is corrected',
+  'UPG-4, UPG-7: an upgrade waits for its image and for equal answers, and goes on once the policy is corrected',
   async () => {
     const before = await member();
     await apply({ version: OLD, image: missingImage(laterVersion(1)) });

@@ -5,6 +5,7 @@ import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { formatSealKeyFile, type KeyEntries, keysInData } from '../../../src/seal-keys/key-file.ts';
 import type { NamespaceAccess } from './access.ts';
 import type { SpecInput } from './managed.ts';
+import { markKeysSaved } from './seal-keys.ts';
 import type { StoreInCluster } from './stores/store.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -33,4 +34,5 @@ export async function saveSealKey(space: NamespaceAccess, terminal: Terminal): P
   const secret = await space.client.get(Secret, { namespace: space.name, name });
   const text = formatSealKeyFile(name, keysInData(secret?.data) as KeyEntries);
   await writeFile(join(terminal.folder, 'bao-seal-key.yaml'), text);
+  await markKeysSaved(space.client, space.name);
 }

@@ -1,5 +1,6 @@
 import type { input } from 'zod';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
+import { choiceAnnotation, NO_BACKUP } from '../../../src/api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../../src/api/cluster/resource.ts';
 import type { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
@@ -114,6 +115,12 @@ export async function applyCluster(
   const { apiVersion, kind } = OpenBaoClusters;
   const small = spec.external === undefined ? { resources: CPU_SHARE, ...spec } : spec;
   await space.applyText(JSON.stringify({ apiVersion, kind, metadata: { name }, spec: small }), ...options);
+}
+
+/** Lets a new cluster start empty, whatever its folder has, as the command that `status` prints does. */
+export async function chooseEmptyStart(space: NamespaceAccess, name: string): Promise<void> {
+  const { metadata } = await space.until(OpenBaoClusters, name, 'exists', () => true);
+  await space.kubectl('annotate', 'openbaocluster', name, `${choiceAnnotation(metadata)}=${NO_BACKUP}`);
 }
 
 /** Resolves with a condition of a cluster once it is as wanted, for the spec as it is now. */

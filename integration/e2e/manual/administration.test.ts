@@ -18,6 +18,7 @@ import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
 
@@ -75,6 +76,7 @@ beforeAll(async () => {
   await applyCluster(space(), 'bao', { replicas: 1, backup: { schedule: '0 3 * * *', target } });
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
+  await markKeysSaved(space().client, space().name);
   const write = 'bao secrets enable -path=secret kv && bao write secret/greeting value=hello';
   expect(await terminal().inLogin('bao', write)).toMatchObject(succeeds());
 });

@@ -12,6 +12,7 @@ import { shared } from '../../servers/shared.ts';
 import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
 
@@ -82,6 +83,8 @@ test(
       ...AUDIT,
     });
     await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
+    await markKeysSaved(space().client, space().name);
+    await untilCondition(space(), 'bao', { type: 'BackupRestorable', status: 'Unknown' });
     await untilSettled();
     await type(CLUSTERS, 'Check a cluster');
     await type(CLUSTERS, 'Check a cluster');

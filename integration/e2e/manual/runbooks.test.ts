@@ -14,10 +14,11 @@ import { namesOf } from '../../../src/model/names.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
+import { applyCluster, chooseEmptyStart, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { RELEASE } from '../harness/release.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
 
@@ -65,6 +66,7 @@ test('OpenBaoBackupNeverRan: the first backup is made, and status shows that the
   await applyCluster(space(), 'bao', { replicas: 1, backup: { target } });
   await condition('BackupReady', 'True');
   await condition('Ready', 'True');
+  await markKeysSaved(space().client, space().name);
   await condition('BackupHealthy', 'Unknown', 'NoBackupYet');
   await type('backup-never-ran');
   await condition('BackupHealthy', 'True');
@@ -222,6 +224,8 @@ test('OpenBaoPredecessorBackups: status offers the backups of a cluster that cam
   await space().kubectl('delete', 'openbaocluster', 'bao', '--cascade=foreground');
   await space().kubectl('delete', 'pvc', 'data-bao-0');
   await applyCluster(space(), 'bao', { replicas: 1, backup: { target } });
+  await condition('Initialized', 'False', 'BackupsFound');
+  await chooseEmptyStart(space(), 'bao');
   await condition('Ready', 'True');
   await condition('PredecessorBackups', 'True');
   await type('backup-predecessor');
