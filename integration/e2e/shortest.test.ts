@@ -67,7 +67,7 @@ test('the shortest manifest leads to a verified backup, under a high user ID wit
   expect(await space().kubectl('exec', 'bao-0', '--', 'sh', '-c', 'echo $(id -u):$(id -g)')).toBe('1000680000:0');
   const path = '{range .items[*]}{.spec.securityContext.runAsUser}:{.spec.securityContext.runAsGroup} {end}';
   const pods = await space().kubectl('get', 'pods', `--output=jsonpath=${path}`);
-  expect(pods.trim().split(' ')).toEqual(['1000680000:0', '1000680000:0', '1000680000:0']);
+  expect(pods.trim().split(' ')).toEqual(Array.from({ length: 4 }, () => '1000680000:0'));
 }, 300_000);
 
 test('login gives a shell what bao needs, although the Secret was deleted before its first use', async () => {

@@ -41,7 +41,7 @@ test.concurrent(
     await backUp(production);
     const { key = '' } = (await backUp(production)).backup ?? {};
 
-    expect((await restore(clone, key, '--test')).exitCode).toBe(0);
+    expect((await restore(clone, key, '--test', '--skip-backup')).exitCode).toBe(0);
     const held = await backUp(clone, '--max-count=1');
     expect(held).toMatchObject({
       held: { reason: 'OtherCluster', lastGood: key },
@@ -54,7 +54,7 @@ test.concurrent(
     ]);
 
     // The clone now has the tokens of production.
-    const again = await clone.run(['restore', key, '--origin=production', '--take-over'], {
+    const again = await clone.run(['restore', key, '--origin=production', '--take-over', '--skip-backup'], {
       token: await first.adminToken(),
     });
     expect(again.exitCode).toBe(0);

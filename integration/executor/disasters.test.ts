@@ -194,7 +194,7 @@ drill(['Restore from a script'], 'the current data is backed up, and then replac
   await backUp();
   const time = new Date().toISOString();
   await put('secret/app/db', 'bad');
-  expect(await restore({ time })).toMatch(/Backed up and verified: \S+-pre-restore-/);
+  expect(await restore({ time })).toMatch(/the current data is in \S+-pre-restore-/);
   expect(await get('secret/app/db')).toBe('good');
 });
 

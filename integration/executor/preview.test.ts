@@ -191,5 +191,6 @@ test('PREVIEW-3: a token that may restore but not read a snapshot gets no previe
   const dry = await harness.run(['restore', '--dry-run', seal], { token });
   expect(dry).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(hint) });
   expect(dry.stdout).toContain('Not checked: what a restore would change');
-  expect(await harness.run(['restore', seal], { token })).toMatchObject({ exitCode: 0 });
+  expect(await harness.run(['restore', seal], { token })).toMatchObject({ exitCode: 14 });
+  expect(await harness.run(['restore', seal, '--yes'], { token })).toMatchObject({ exitCode: 0 });
 });

@@ -29,7 +29,7 @@ test.concurrent.each([
     const file = `/tmp/${program}.snap`;
     await leader.shell(`bao write secret/db value=kept; bao operator raft snapshot save ${file}`);
     const addresses = `--address=${[leader, member, removed].map(({ address }) => address).join()}`;
-    const restore = (...flags: string[]) => leader.execute('restore', file, addresses, ...flags);
+    const restore = (...flags: string[]) => leader.execute('restore', file, addresses, '--skip-backup', ...flags);
 
     await removed.restart();
     expect(await restore('--wait=10s')).toEqual({

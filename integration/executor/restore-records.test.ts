@@ -17,14 +17,16 @@ test('after a rollback, latest is not restored until the next backup, and a test
   const bad = await backUp();
   await using spare = await OpenBaoServer.start({ sealKey: openbao().sealKey });
   const before = await harness.objects();
-  const tested = await harness.with(spare).run(['restore', good, '--test'], { token: await spare.adminToken() });
+  const tested = await harness
+    .with(spare)
+    .run(['restore', good, '--test', '--skip-backup'], { token: await spare.adminToken() });
   expect([tested.exitCode, await harness.objects()]).toEqual([0, before]);
 
   const refusedLogin = await harness.run(['restore', good], { token: 's.wrong' });
   expect(refusedLogin.exitCode).not.toBe(0);
   expect(await restore('--dry-run')).toMatchObject({ exitCode: 0, report: { verified: { key: bad } } });
 
-  expect((await restore(good)).stdout).toMatch(
+  expect((await restore(good, '--skip-backup')).stdout).toMatch(
     /own servers, run the scheduled.*Without a schedule: backup-executor backup/s,
   );
   const { exitCode, stderr } = await restore('latest');

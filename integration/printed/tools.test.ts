@@ -55,7 +55,9 @@ function unpacks(pack: string, fill: Readonly<Record<string, string>>, result = 
     await shell(`rm -rf given new.snap copy.snap unpacked; cp saved.snap copy.snap; ${pack}; rm copy.snap`);
     await run({}, { printedBy: await shell('! backup-executor verify ./given 2>&1'), fill });
     await server().shell('bao write secret/db value=changed');
-    expect(await server().execute('restore', join(folder().address, result))).toMatchObject({ exitCode: 0 });
+    expect(await server().execute('restore', join(folder().address, result), '--skip-backup')).toMatchObject({
+      exitCode: 0,
+    });
     expect(await server().shell('bao read -field=value secret/db')).toBe('kept');
   };
 }

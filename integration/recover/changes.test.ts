@@ -225,7 +225,7 @@ describe.each([
   }
 
   test('CHANGES-2: a restore and a damaged backup are named, and so are values that only discarded backups have', async () => {
-    const restored = await harness.run(['restore', keys[0] ?? '', '--yes'], {
+    const restored = await harness.run(['restore', keys[0] ?? '', '--skip-backup'], {
       token: await server().adminToken(),
     });
     expect(restored).toMatchObject({ exitCode: 0 });

@@ -189,7 +189,7 @@ beforeAll(async () => {
   const { report } = await harness.run(['backup']);
   const restore = await harness
     .with(fresh)
-    .run(['restore', report?.backup?.key ?? ''], { token: await fresh.adminToken() });
+    .run(['restore', report?.backup?.key ?? '', '--skip-backup'], { token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   liveNode = connect(live);
   const { clusterId = '' } = await liveNode.health();

@@ -325,7 +325,9 @@ test.each([
   expect((await harness.run(['list'], { program })).stdout).toContain(report?.backup?.key ?? 'a backup');
   await openbao.setSecret('greeting', 'later');
   await using fresh = await OpenBaoServer.start({ sealKey: openbao.sealKey });
-  const restore = await harness.with(fresh).run(['restore'], { program, token: await fresh.adminToken() });
+  const restore = await harness
+    .with(fresh)
+    .run(['restore', '--skip-backup'], { program, token: await fresh.adminToken() });
   expect(restore).toMatchObject({ exitCode: 0 });
   expect(await fresh.secret('greeting')).toBe('as it was');
 });

@@ -196,7 +196,7 @@ test('a file with bytes appended, or packed again, is taken as the server takes 
     expect(await run(...recover)).toMatchObject(passes);
     expect(await run(...recover, '--sandbox')).toMatchObject(passes);
     await shell('bao', 'bao write secret/canary value=changed');
-    expect(await run('restore', file)).toMatchObject(passes);
+    expect(await run('restore', file, '--yes')).toMatchObject(passes);
     expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');
   }
 
@@ -208,15 +208,16 @@ test('a file with bytes appended, or packed again, is taken as the server takes 
 });
 
 test("restore takes a file without a bucket, but not Vault's for an OpenBao", async () => {
-  const restore = (file: string) =>
-    debian().execute(['restore', file], { BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao }, { cwd: at() });
+  const restore = (...args: string[]) =>
+    debian().execute(['restore', ...args], { BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao }, { cwd: at() });
   await shell('bao', 'bao write secret/canary value=changed');
   expect(await restore('vault.snap')).toMatchObject({
     exitCode: 41,
     output: expect.stringContaining('was made by Vault'),
   });
+  expect(await restore('bao.snap')).toMatchObject({ exitCode: 2, output: expect.stringContaining('--skip-backup') });
   expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('changed');
-  expect(await restore('bao.snap')).toMatchObject({ exitCode: 0 });
+  expect(await restore('bao.snap', '--skip-backup')).toMatchObject({ exitCode: 0 });
   expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');
 });
 
@@ -242,6 +243,6 @@ test('FILE-1: a file that is no snapshot is named for what it is, and --force se
   expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('changed');
 
   await shell('bao', 'tar -xf nightly.tgz');
-  expect(await run('restore', 'nightly/bao.snap')).toMatchObject({ exitCode: 0 });
+  expect(await run('restore', 'nightly/bao.snap', '--yes')).toMatchObject({ exitCode: 0 });
   expect(await shell('bao', 'bao read -field=value secret/canary')).toBe('sings');
 });

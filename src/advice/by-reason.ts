@@ -42,10 +42,10 @@ const PURPOSES: Readonly<Record<string, SecretPurpose>> = {
 };
 
 /** Creates or completes the Secrets that the status lists. */
-const fixSecrets: Fix = (subject) => {
+export function fixSecrets(subject: Subject): Action | Action[] {
   const secrets = subject.status.unusableSecrets?.filter(({ field }) => field !== SEAL_KEY_FIELD) ?? [];
   return secrets.length === 0 ? describe(subject) : secrets.map((secret) => fixSecret(secret, subject));
-};
+}
 
 function fixSecret({ field, name, exists, missingKeys: keys = [] }: UnusableSecret, { spec }: Subject): Action {
   const provider = spec.backup?.target?.provider;

@@ -3,6 +3,7 @@ import type { Condition } from '../api/condition.ts';
 import { initRestoreName } from '../model/restores.ts';
 import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
+import { fixSecrets } from './by-reason.ts';
 import { adviceOnInitWait, startWithoutBackup } from './choices.ts';
 import { awaitsSealKey, loadKeyFile } from './on-seal-keys.ts';
 import { conditionOf, millisecondsSince, type ObservedCluster, type Subject } from './subject.ts';
@@ -22,17 +23,18 @@ export function adviceOnInit(init: Condition<'Initialized'>, subject: Subject): 
   const [first = [], ...others] = adviceOnInitWait(init.reason, wait, { ...cluster.metadata, image: spec.image }).map(
     (advice) =>
       advice.offer === undefined && advice.actions.length === 0
-        ? { ...advice, actions: [actionFor(init, subject)] }
+        ? { ...advice, actions: [actionFor(init, subject)].flat() }
         : { ...advice, says: `${advice.says}:` },
   );
   const says = `The Secret ${names.unsealKey} is missing too. Load the saved seal key:`;
   return [first, wait.lacksSealKey === true ? { says, actions: [loadKeyFile(subject)] } : [], others].flat();
 }
 
-function actionFor(init: Condition<'Initialized'>, subject: Subject): Action {
+function actionFor(init: Condition<'Initialized'>, subject: Subject): Action | Action[] {
   const { cluster } = subject.names;
   if (isInitProgressing(init)) return action('waitUntilReady', { cluster });
   if (awaitsSealKey(init)) return loadKeyFile(subject);
+  if (init.reason === 'SourceUnusable') return fixSecrets(subject);
   if (init.reason === 'AuditDeviceMisfit') return action('edit', { kind: 'openbaocluster', name: cluster });
   if (init.reason === 'RestoreFailed')
     return action('describe', { kind: 'openbaorestore', name: initRestoreName(cluster) });

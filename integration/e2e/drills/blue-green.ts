@@ -23,9 +23,12 @@ export class BlueGreenCluster {
   readonly #space: () => TestNamespace;
   readonly #s3: () => StoreInCluster;
   readonly #terminal: () => Terminal;
+  readonly #upgrade: object;
   #target: object | undefined;
 
-  constructor(space: () => TestNamespace, s3: () => StoreInCluster, terminal: () => Terminal) {
+  /** @param upgrade more fields of `spec.upgrade` */
+  constructor(space: () => TestNamespace, s3: () => StoreInCluster, terminal: () => Terminal, upgrade: object = {}) {
+    this.#upgrade = upgrade;
     this.#space = space;
     this.#s3 = s3;
     this.#terminal = terminal;
@@ -34,7 +37,7 @@ export class BlueGreenCluster {
   /** Writes the manifest, with more fields of the spec and of its `backup`. */
   async manifest(more: object = {}, ofBackup: object = {}): Promise<void> {
     this.#target ??= (await this.#s3().backupFrom(this.#space())).target;
-    const upgrade = { strategy: 'BlueGreen', blueGreen: { verification: { minSyncDuration: '1s' } } };
+    const upgrade = { ...this.#upgrade, strategy: 'BlueGreen', blueGreen: { verification: { minSyncDuration: '1s' } } };
     const backup = { target: this.#target, ...ofBackup };
     const spec = { replicas: 1, version: VERSIONS.nextOpenbao, resources: CPU_SHARE, backup, upgrade, ...more };
     await writeManifests(this.#terminal(), spec as never, this.#s3());

@@ -29,9 +29,12 @@ async function apply(version: string): Promise<void> {
   await type(SYNC_FROM_GIT);
 }
 
+/** What `status` prints, with each command on one line. */
+const readStatus = async (): Promise<string> => (await type('kubectl openbao status')).replaceAll('\\\n', '');
+
 /** The first command of this form that `status` prints. */
 async function printed(command: RegExp): Promise<string> {
-  const status = await type('kubectl openbao status');
+  const status = await readStatus();
   return command.exec(status)?.[0] ?? `echo '${status}'; false`;
 }
 
@@ -65,7 +68,7 @@ test(
     expect(await type('kubectl get secrets,services,cronjobs --output=name')).not.toMatch(
       /unseal-key|^service\/bao$|cronjob/m,
     );
-    expect(await type('kubectl openbao status')).toMatch(/kubectl annotate .*\.snap[^]*kubectl annotate .*=none/);
+    expect(await readStatus()).toMatch(/kubectl annotate .*\.snap[^]*kubectl annotate .*=none/);
   },
   TIMEOUT_MS,
 );

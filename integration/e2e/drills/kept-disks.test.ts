@@ -63,7 +63,7 @@ test('kept disks that came back before their key ask for it, and start with it',
     --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
     kubectl apply --filename=manifests/`;
   expect(await terminal().type(start)).toEqual(succeeds());
-  await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'NeedsAttention' });
+  await untilCondition(space(), 'bao', { type: 'Initialized', status: 'False', reason: 'BackupsFound' });
   expect((await terminal().type('kubectl openbao status')).output).toContain('kubectl openbao seal-key load FILE');
   expect(await terminal().type('kubectl openbao seal-key load bao-seal-key.yaml')).toEqual(succeeds());
   await untilReady();

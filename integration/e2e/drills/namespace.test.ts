@@ -140,8 +140,8 @@ test('DRILL-18, KEYFILE-5: a cluster that came back empty gets its data with the
   await writeManifests(terminal(), { ...(spec as SpecInput), initFrom: undefined }, s3());
   await sync();
   await untilWaiting('BackupsFound');
-  const [empty = 'false'] =
-    /kubectl annotate .*=none/.exec((await terminal().type('kubectl openbao status')).output) ?? [];
+  const offered = (await terminal().type('kubectl openbao status')).output.replaceAll('\\\n', '');
+  const [empty = 'false'] = /kubectl annotate .*=none/.exec(offered) ?? [];
   expect(await terminal().type(empty)).toMatchObject({ code: 0 });
   await untilCondition(space(), 'bao', { type: 'PredecessorBackups', status: 'True' });
   const { output } = await terminal().type('kubectl openbao status');

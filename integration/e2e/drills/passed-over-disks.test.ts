@@ -14,7 +14,8 @@ import { setReclaimPolicy } from './disks.ts';
 const space = shared(() => TestNamespace.create('passed-over-disks'));
 const s3 = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.withBao(space().name));
-const bao = new BlueGreenCluster(space, s3, terminal);
+// A pre-upgrade backup would show which disk is the newer one.
+const bao = new BlueGreenCluster(space, s3, terminal, { preUpgradeSnapshot: false });
 const disks = { retired: '', green: '' };
 
 /** Disks that the printed commands have set aside. */

@@ -6,6 +6,7 @@ import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { SYNC_FROM_GIT, writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
 import { shortcutsFor } from '../kubectl/action-cases.ts';
@@ -80,6 +81,7 @@ beforeAll(async () => {
   made.target = (await s3().backupFrom(space())).target;
   await apply(OLD, 50);
   await untilRuns(OLD);
+  await markKeysSaved(space().client, space().name);
   await asAdmin('bao secrets enable -path=secret kv; bao write secret/db value=before');
 }, TIMEOUT_MS);
 

@@ -11,6 +11,7 @@ import { SYNC_FROM_GIT, writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
 import { shortcutsFor, typeAsReader } from '../kubectl/action-cases.ts';
@@ -71,6 +72,7 @@ beforeAll(async () => {
   made.target = (await s3().backupFrom(space())).target;
   await apply({ version: OLD });
   await untilRuns(OLD);
+  await markKeysSaved(space().client, space().name);
   await asAdmin(`bao secrets enable -path=secret kv
     for name in db shop/web/db; do bao write secret/$name value=before; done
     bao auth enable -path=apps userpass; bao write auth/apps/users/web password=pw token_policies=teams

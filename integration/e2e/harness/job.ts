@@ -26,7 +26,7 @@ export function restoreJob(name: string, from: string, to: Destination, backup: 
   const input = { ...to, image, backup: { ...backup, jwtAuthRole: 'admin' }, audience: ADMIN_AUDIENCE };
   return [
     desired(ServiceAccount, backupAccount(to.names, backup)),
-    desired(Job, { metadata: { name }, spec: executorJob(input, 'restore', `--cluster=${from}`) }),
+    desired(Job, { metadata: { name }, spec: executorJob(input, 'restore', `--cluster=${from}`, '--skip-backup') }),
   ];
 }
 

@@ -294,6 +294,8 @@ testCommands(runnerOn<OtherAction>(terminal), {
     const key = await read(`secret/${sealKey}`, '.data.key');
     await space().kubectl('delete', 'secret', sealKey);
     await run({ cluster });
+    // Nothing shows that a member's key was saved.
+    await type('kubectl openbao seal-key save --file=again.yaml');
     await space().kubectl('delete', 'secret', sealKey);
     await run({ cluster, fromFile: true }, { fill: { FILE: 'saved.yaml' } });
     expect(await read(`secret/${sealKey}`, '.data.key')).toBe(key);

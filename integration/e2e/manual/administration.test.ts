@@ -126,6 +126,7 @@ test('a deleted seal key comes back from a member, from a file, and without the 
     await space().kubectl('delete', 'secret', 'bao-unseal-key');
     await sealKey(section);
     expect(await keysInSecret()).toEqual(keys);
+    await markKeysSaved(space().client, space().name);
   }
 });
 
@@ -138,6 +139,7 @@ test('a wrong seal key is replaced, and a retired one is removed', async () => {
   const section = 'The Secret holds another seal key';
   await sealKey(section);
   expect(await keysInSecret()).toEqual(keys);
+  await markKeysSaved(space().client, space().name);
   const ID = (await sealKey(section)).trim();
   expect(ID).toBe(digestOf(keys.key ?? ''));
   await sealKey(section, { replace: { ID } });

@@ -14,6 +14,7 @@ import { endOf } from '../harness/job.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
 
@@ -65,6 +66,7 @@ test('the first backup starts by itself, and further ones on request', async () 
   await writeFile(join(terminal().folder, 'cluster.yaml'), JSON.stringify(manifest));
   await type(BACKUPS, 'The first backup');
 
+  await markKeysSaved(space().client, space().name);
   await asAdmin(`bao secrets enable -path=secret kv; bao secrets enable -path=payments kv
     for name in api canary db ldap mail smtp; do bao write secret/team/$name password=right; done
     for name in bank cards invoices; do bao write payments/$name password=right; done`);

@@ -125,6 +125,7 @@ test('OpenBaoBackupUnusable: the seal key comes back from a member', async () =>
   await condition('BackupHealthy', 'False', 'SealKeyMissing');
   await type('backup-unusable');
   await type('backup-unusable', { section: 'The seal key is missing' });
+  await markKeysSaved(space().client, space().name);
   await condition('BackupHealthy', 'True');
 });
 

@@ -8,7 +8,7 @@ import { CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
+import { applyCluster, chooseEmptyStart, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { restore } from '../harness/restored.ts';
 import { PROVIDERS, StoreInCluster } from '../harness/stores/store.ts';
@@ -170,6 +170,7 @@ test.each([
   await untilCondition(space(), name, HEALTHY);
   await space().kubectl('delete', 'openbaocluster', first.names.cluster, '--cascade=foreground');
   await applyCluster(space(), name, spec);
+  if (deletionPolicy === 'Delete') await chooseEmptyStart(space(), name);
   await first.until('has listed the bucket', ({ backup }) => backup?.count === 1);
   const { message } = await untilCondition(space(), name, { type: 'BackupHealthy', status });
   expect(message).toContain(expected);
@@ -210,7 +211,9 @@ describe('with the seal key of the cluster', () => {
         cluster: 'prod',
         target: { ...target, provider, credentialsSecretRef: { name: provider } },
       };
-      const status = await restore(space(), `from-${provider}`, { cluster: 'other', source });
+      // Without a store of its own, only an empty cluster is restored unasked.
+      const wanted = { cluster: 'other', source, preRestoreSnapshot: provider === PROVIDERS[0] };
+      const status = await restore(space(), `from-${provider}`, wanted);
       expect(status).toMatchObject({ phase: 'Completed', key });
       expect(await other().secret('greeting')).toBe(`as it was for ${provider}`);
     });

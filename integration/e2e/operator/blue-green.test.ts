@@ -21,7 +21,7 @@ const cluster = shared(async () => {
     replicas: 3,
     version: before,
     backup: await store().backupFrom(space()),
-    upgrade: { preUpgradeSnapshot: true, strategy: 'BlueGreen', blueGreen: { deadline: '20s' } },
+    upgrade: { rehearse: false, strategy: 'BlueGreen', blueGreen: { deadline: '20s' } },
   });
 });
 

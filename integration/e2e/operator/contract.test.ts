@@ -134,7 +134,7 @@ test('retention keeps a pinned backup beyond its limit', async () => {
 
 test('IMG-1, HELM-1: executorImage names the image of backups, and the chart does where it is left out', async () => {
   const standard = APP_IMAGES['backup-executor'];
-  const inFull = `docker.io/${standard}`;
+  const inFull = `docker.io/${PINNED}`;
   expect(await backUpWith('named', inFull)).toBe(inFull);
   expect(await backUpWith('left-out', null)).toBe(standard);
 });

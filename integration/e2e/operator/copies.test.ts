@@ -33,10 +33,10 @@ test.each([
 test('COPY-4: a second store that is down stops neither a backup nor an upgrade, and its copy catches up', async () => {
   const first = await azure().backupFrom(space());
   const { target } = await s3().backupFrom(space());
-  await s3().cutOff(target.bucket);
   const backup = { ...first, copies: [{ name: 'offsite', target }] };
   const spec = { image: IMAGES.previousOpenbao, backup, upgrade: { preUpgradeSnapshot: true } } as SpecInput;
   await using bao = await ManagedCluster.start(space(), 'bao', spec);
+  await s3().cutOff(target.bucket);
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
   await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'while-down');
   const { key = '' } = (await endOf(space(), 'while-down')).report?.backup ?? {};

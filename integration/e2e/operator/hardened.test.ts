@@ -9,7 +9,7 @@ import { NetworkPolicy, Pod } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
+import { applyCluster, chooseEmptyStart, ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { restore } from '../harness/restored.ts';
@@ -19,12 +19,20 @@ const space = shared(() => TestNamespace.create('hardened'));
 const enforcer = shared(() => PolicyEnforcer.start(space().name));
 const store = shared(() => StoreInCluster.open('s3'));
 const bao = shared(async () => {
-  return ManagedCluster.start(space(), 'bao', {
+  const starting = ManagedCluster.start(space(), 'bao', {
     profile: 'Hardened',
     replicas: 3,
     unseal: { acceptKeyInSecret: true },
     backup: await store().backupFrom(space()),
   });
+  const { message } = await untilCondition(space(), 'bao', {
+    type: 'Initialized',
+    status: 'False',
+    reason: 'SourceUnusable',
+  });
+  expect(message).toContain('spec.network.allow.storage is empty');
+  await chooseEmptyStart(space(), 'bao');
+  return starting;
 });
 
 /** Checks from a new pod whether a port can be reached within some milliseconds. */

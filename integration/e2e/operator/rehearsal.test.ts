@@ -10,6 +10,7 @@ import { endOf, podsOfJob } from '../harness/job.ts';
 import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, operatorSpace } from '../harness/release.ts';
+import { markKeysSaved } from '../harness/seal-keys.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -111,6 +112,7 @@ test('REH-4: the condition is not green while the seal key is lost', async () =>
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'False', reason: 'SealKeyMissing' });
   const { data, immutable, metadata } = key ?? { metadata: { labels: {} } };
   await space().apply(desired(Secret, { metadata: { name, labels: metadata.labels }, data, immutable }));
+  await markKeysSaved(space().client, space().name);
   await reconcile();
   await restorable({ reason: 'Opened' });
 });

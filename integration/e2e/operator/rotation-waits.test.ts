@@ -38,7 +38,8 @@ function untilWaitingFor(reason: string) {
 test('ROTATE-4: a rotation keeps the key until a member is back, and a restore and an upgrade have ended', async () => {
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
   await bao().setSecret('precious', 'backed up');
-  expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
+  const made = await terminal().type('kubectl openbao backup --wait');
+  expect(made).toEqual(succeeds());
   await bao().setSecret('precious', 'changed since');
   const old = await keyId();
   const { status } = await bao().until('has a leader', ({ leader }) => leader !== undefined);
@@ -52,7 +53,9 @@ test('ROTATE-4: a rotation keeps the key until a member is back, and a restore a
     await untilWaitingFor(`all members: ${name} is not ready`);
     await bao().change({ image: IMAGES.nextOpenbao });
     await untilWaitingFor('the upgrade to end');
-    await createRestore(space(), 'before', { cluster: 'bao' });
+    // The pre-upgrade backup is a later one.
+    const [key] = /\S+\.snap/.exec(made.output) ?? [];
+    await createRestore(space(), 'before', { cluster: 'bao', source: { key } });
     await untilWaitingFor('OpenBaoRestore before to end');
     expect(await keyId()).toBe(old);
   } finally {

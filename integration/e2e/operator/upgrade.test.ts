@@ -27,7 +27,7 @@ const bao = shared(async () => {
   const where = { ...store().target(await store().newBucket()), credentialsSecretRef: { name: 's3' } };
   const backup = backupSchema.parse({ jwtAuthRole: 'backup', target: where });
   target = backup.target;
-  const spec = { replicas: 3, version: before, backup, upgrade: { preUpgradeSnapshot: true } };
+  const spec = { replicas: 3, version: before, backup, upgrade: { rehearse: false } };
   return ManagedCluster.start(space(), 'bao', spec as SpecInput);
 });
 

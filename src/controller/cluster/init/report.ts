@@ -59,6 +59,7 @@ export function reportInit(ctx: ReadContext, seen: ObservedInit, plan: InitPlan,
       readyReplicas: ready,
       diskCheck: diskCheckAfter(ctx, plan),
       pinnedImages: pinnedImages.length > 0 ? pinnedImages : undefined,
+      unusableSecrets: reason === 'SourceUnusable' ? unusableOwnSecret(seen) : undefined,
       initFrom: found && {
         ...found,
         ...setsIn(ctx, plan),
@@ -68,6 +69,12 @@ export function reportInit(ctx: ReadContext, seen: ObservedInit, plan: InitPlan,
     findings: [own, ...standardFindings(seen, message, isBlocked), ...pulledFindings(ctx, pinnedImages)],
     events: eventsFor(ctx, own, isBlocked, progress),
   };
+}
+
+/** The Secret of `spec.backup.target`, if the search lacks it. `status` prints the command that creates it. */
+function unusableOwnSecret({ searches: [first] }: ObservedInit): ClusterStatus['unusableSecrets'] {
+  const own = first?.unusable.filter(({ field }) => field.startsWith('spec.backup.target.'));
+  return own?.length ? own : undefined;
 }
 
 function problemOfMember({ members }: ObservedInit, podless: string | undefined): string | undefined {

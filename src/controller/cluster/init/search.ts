@@ -1,3 +1,4 @@
+import type { UnusableSecret } from '../../../api/cluster/status.ts';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
@@ -27,6 +28,8 @@ export interface StoreSearch extends NamedSource {
   readonly run: Run | undefined;
   /** Why no Job can run. */
   readonly problem: string | undefined;
+  /** The Secret of the store, if it is missing or incomplete. */
+  readonly unusable: readonly UnusableSecret[];
   /** Why the Job's pod does not start. */
   readonly stuck: string | undefined;
 }
@@ -160,7 +163,8 @@ export async function observeSearch(ctx: ReadContext, named: NamedSource, name: 
   const previous = runsOf(ctx, 'restore').find((each) => each.job.metadata.name === name);
   const run = hasSameDigest(previous?.job, job) ? previous : undefined;
   const problem = credentials.problem ?? storageBlocked(spec);
-  return { ...named, job, previous, run, problem, stuck: await readStuck(ctx, run ? [run] : []) };
+  const stuck = await readStuck(ctx, run ? [run] : []);
+  return { ...named, job, previous, run, problem, unusable: credentials.unusable, stuck };
 }
 
 function credentialsField({ source, field }: NamedSource): string {

@@ -57,6 +57,7 @@ describe('INIT-13: a new cluster looks into its folder before it makes a key', (
     kube.putCluster('bao', merge(SPEC, { ...UNASKED, backup: { target } }));
     await kube.reconcile('bao');
     expectWaiting(kube, 'SourceUnusable', 'Secret s3 does not exist');
+    expect(kube.get(OpenBaoClusters, 'bao')?.status?.unusableSecrets).toMatchObject([{ name: 's3', exists: false }]);
     kube.later(5);
     kube.put(Secret, { metadata: { name: 's3' }, stringData: { accessKeyId: 'a', secretAccessKey: 'b' } });
     await find(kube, UNUSED);
