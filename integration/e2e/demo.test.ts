@@ -9,5 +9,5 @@ const space = shared(() => TestNamespace.create('demo'));
 test('the commands of `make demo` lose a cluster with its volumes, and read its secret again', async () => {
   await using shell = await shellIn(await ensureCluster(), space().name);
   expect(await play(LOSS_AND_RESTORE, shell)).toBe('hello from the backup');
-  expect(await shell('kubectl get pvc --output=name')).not.toContain('bao-');
+  expect(await shell('kubectl get openbaorestore bao-init --output=jsonpath={.status.phase}')).toBe('Completed');
 }, 1_200_000);

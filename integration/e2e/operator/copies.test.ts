@@ -6,7 +6,7 @@ import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
+import { applyCluster, chooseEmptyStart, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { restore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -78,7 +78,9 @@ test('COPY-5: the first store is destroyed, and a new cluster is restored from t
   await space().kubectl('delete', 'openbaocluster', 'lost');
 
   await space().apply(desired(Secret, { metadata: { name: 'rebuilt-unseal-key' }, data: sealKey?.data }));
-  await using rebuilt = await ManagedCluster.start(space(), 'rebuilt', spec);
+  const starting = ManagedCluster.start(space(), 'rebuilt', spec);
+  await chooseEmptyStart(space(), 'rebuilt');
+  await using rebuilt = await starting;
   const refused = await restore(space(), 'from-first', { cluster: 'rebuilt', source: { cluster: 'lost' } });
   expect(refused).toMatchObject({ phase: 'Failed', message: expect.stringContaining('source.copy') });
   const source = { cluster: 'lost', copy: 'offsite' };
