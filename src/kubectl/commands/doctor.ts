@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { onlySuggestsDoctor, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
+import { pendingInit } from '../../advice/on-init.ts';
 import { sealKeyProblem } from '../../advice/on-seal-keys.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -81,7 +82,7 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
     );
 }
 
-/** Runs `check` in a Job. Undefined without `spec.backup`, and if the pod would wait for a Secret forever. */
+/** Runs `check` in a Job. Undefined without `spec.backup` or data, and if the pod would wait for a Secret forever. */
 async function checkBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
@@ -89,6 +90,7 @@ async function checkBackups(
   progress: CommandProgress,
 ): Promise<JobOutcome | undefined> {
   if (shownSpecOf(cluster).backup === undefined || hasReason(cluster, 'SecretNotUsable')) return undefined;
+  if (pendingInit({ cluster }) !== undefined) return undefined;
   return runForReport(
     access,
     checkJob(await findBackupCronJob(access, cluster), cluster.metadata.name, flags),
@@ -175,7 +177,7 @@ export function describeDoctorResult(
 ): Words {
   const withoutFindings =
     failure === undefined
-      ? 'Login and bucket were not tested: spec.backup is not set, or a Secret that it names is not usable.'
+      ? 'Login and bucket were not tested: spec.backup is not set, its Secret is not usable, or the cluster has no data.'
       : describeFailedCheck(failure);
   const hasFindings = check !== undefined && (check.findings !== undefined || failure === undefined);
   return joinWords(
