@@ -56,7 +56,8 @@ test.concurrent('PARTIAL-2: a request that runs is waited for, or else is acknow
   const { address } = site.servers[STANDBYS_SERVE ? 0 : 1] ?? site.servers[0];
   const slowWrite = (seconds: number) =>
     `(bao write -address=${address} auth/jwt/config oidc_discovery_url=${provider.url}/${seconds} &&
-      date -u +%FT%T.%3NZ >/tmp/acknowledged) >/dev/null 2>&1 & sleep 1`;
+      date -u +%FT%T.%3NZ >/tmp/acknowledged) >/dev/null 2>&1 &
+    for try in $(seq 50); do bao read -format=raw sys/in-flight-req | grep -q auth/jwt/config && break; done`;
   const stored = () => site.shell('bao read -field=oidc_discovery_url auth/jwt/config');
 
   const waited = await site.interrupted(UPLOAD, slowWrite(9), ...site.restore());
