@@ -6,6 +6,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import { renderManifests } from '../../scripts/release/helm.ts';
 import { GROUP } from '../../src/api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../src/api/testing/examples.ts';
+import { chooseEmptyStart } from '../../src/controller/cluster/init/testing/searches.ts';
 import { OperatorFixture } from '../../src/controller/testing/operator-fixture.ts';
 import { CronJob, PodDisruptionBudget, Service, StatefulSet } from '../../src/kube/kinds.ts';
 import type { KubeObject } from '../../src/kube/object.ts';
@@ -151,6 +152,7 @@ describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [v
       const operator = new OperatorFixture();
       const backup = { ...(SMALLEST.spec.backup as object), schedule: '0 3 * * *', rehearsal: {} };
       operator.putCluster('bao', { backup });
+      chooseEmptyStart(operator);
       await operator.reconcile('bao');
       const made = [
         [StatefulSet, 'bao'],

@@ -6,6 +6,7 @@ export interface ClusterSettings {
   readonly replicas: number;
   readonly version: string;
   readonly strategy: 'RollingUpdate' | 'BlueGreen';
+  /** Whether it has `initFrom`, and states `preUpgradeSnapshot`, which tells a rebuild where the newest disks are. */
   readonly hasInitFrom: boolean;
   /** Whether it has the manual's audit device, which writes to a volume. */
   readonly hasAuditLog?: boolean;
@@ -36,7 +37,7 @@ export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings
     replicas,
     version,
     // Simulated versions do not differ, so there is no second program to rehearse with.
-    upgrade: { strategy, rehearse: false },
+    upgrade: { strategy, rehearse: false, ...(hasInitFrom && { preUpgradeSnapshot: true }) },
     backup: backupSpec(backup),
     ...(hasInitFrom && { initFrom: {} }),
     ...(cluster.hasAuditLog && auditSpec(cluster)),

@@ -177,7 +177,7 @@ export function describeDoctorResult(
 ): Words {
   const withoutFindings =
     failure === undefined
-      ? 'Login and bucket were not tested: spec.backup is not set, its Secret is not usable, or the cluster has no data.'
+      ? 'Login and bucket were not tested: spec.backup is not set, its Secret is unusable, or the cluster has no data.'
       : describeFailedCheck(failure);
   const hasFindings = check !== undefined && (check.findings !== undefined || failure === undefined);
   return joinWords(
