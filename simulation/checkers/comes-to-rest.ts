@@ -1,3 +1,4 @@
+import { CronJob } from '../../src/kube/kinds.ts';
 import { PROBE } from '../model/probes.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Observation } from '../world/observations.ts';
@@ -17,6 +18,10 @@ export const comesToRest: Checker = {
       }
       if (site instanceof KubernetesSite) await world.clock.run(11 * MINUTE);
     };
+    const lastScheduledRuns = (): string =>
+      (site instanceof KubernetesSite ? site.kubernetes.api.list(CronJob) : [])
+        .map(({ status }) => status?.lastScheduleTime)
+        .join();
     return {
       observe(observation) {
         const write = writeIn(observation);
@@ -24,10 +29,15 @@ export const comesToRest: Checker = {
       },
       async atEnd({ outcome }) {
         if (outcome !== 'healthy') return;
-        // The first round may still clean up.
-        await runAgain();
-        writes.clear();
-        await runAgain();
+        // A scheduled run is something to do, so the rounds are repeated after one.
+        let before;
+        do {
+          before = lastScheduledRuns();
+          // The first round may still clean up.
+          await runAgain();
+          writes.clear();
+          await runAgain();
+        } while (lastScheduledRuns() !== before);
         if (writes.size > 0) violated('writes', `with nothing to do, the programs still write ${some(writes)}`);
       },
     };
