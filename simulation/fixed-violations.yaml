@@ -2866,3 +2866,45 @@
       - { do: restore, row: 1, fromCopy: false, patienceSeconds: 120 }
       - { do: operatorWillDie, writes: 15 }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: last }
+
+- id: reaches-health/Undecided
+  says: After an empty start, status offers a restore before it says that this restore waits for a volume.
+  history:
+    site: kubernetes
+    seed: 534588489
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 1, monthly: 12 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: restoreOnly, isNamed: true, writes: 0, diesAfter: 0 }
+      - { do: disableEngines }
+      - { do: backUp }
+      - { do: createAgain }
+      - { do: backUpAndDie, writes: 6 }
+      - { do: removeEngine, engine: secret }
+      - { do: evictMember, member: 2 }
+      - { do: retireDisks }
+      - { do: removeAuditVolume }
+      - { do: write, engine: secret, count: 1 }
+      - { do: deleteSecret }
+      - { do: verifyAll, asRoutine: false }
+      - { do: write, engine: apps, count: 12 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: pinBackup, row: 0 }
+      - { do: removeEngine, engine: apps }
+      - { do: restartOperator }
+      - { do: restore, row: -1, fromCopy: true, patienceSeconds: 120 }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1, waits: true, returns: last }
+      - { do: backUpAndDie, writes: 4 }
+      - { do: retireDisks }
+      - { do: backUpAndDie, writes: 7 }
+      - { do: followStatus, line: 1 }
+      - { do: followStatus, line: 1 }
+      - { do: lifecycleRule, days: 1, onlyLarge: true }
+      - { do: repairStore }

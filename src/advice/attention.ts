@@ -69,6 +69,8 @@ export function attentionFor(subject: Subject): Advice[] {
     ...images,
     ...rotationIf('overdue', subject),
     ...growthIf('overdue', subject),
+    // Before any advice to restore: that restore may be the one that waits.
+    ...adviceOnRestores(subject),
     // Before any advice to back up: the cluster may be empty by mistake.
     ...adviceOnPredecessor(subject),
     ...adviceOnEmptyStart(subject),
@@ -81,7 +83,6 @@ export function attentionFor(subject: Subject): Advice[] {
     ...adviceOnCopies(subject),
     ...adviceOnCondition(conditionOf(subject, 'CertificatesValid', 'False'), subject),
     ...adviceOnCondition(conditionOf(subject, 'SelfInitApplied', 'False'), subject),
-    ...adviceOnRestores(subject),
     ...adviceOnFailedCopy(subject),
     ...(sealKey.length === 0 ? adviceOnUnsavedKey(subject) : []),
   ];
