@@ -46,5 +46,8 @@ export const comesToRest: Checker = {
 
 function writeIn(observation: Observation): string | undefined {
   if (observation.type === 'object') return observation.change.key;
-  return observation.type === 'request' ? `${observation.method} ${observation.path}` : undefined;
+  if (observation.type !== 'request') return undefined;
+  const request = `${observation.method} ${observation.path}`;
+  // A failed Job is kept for an hour, which may end at any time.
+  return /^DELETE .*\/jobs\//.test(request) ? undefined : request;
 }

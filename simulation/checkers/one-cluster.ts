@@ -1,4 +1,5 @@
 import { secretsIn } from '../openbao/kv.ts';
+import { servedSecrets } from '../people/secrets.ts';
 import { KubernetesSite, SERVICE } from '../world/kubernetes-site.ts';
 import { type Checker, some } from './checker.ts';
 
@@ -6,7 +7,8 @@ import { type Checker, some } from './checker.ts';
 export const oneCluster: Checker = {
   name: 'one-cluster',
   isFinal: true,
-  start({ site, model }, violated) {
+  start(scene, violated) {
+    const { site, model } = scene;
     if (!(site instanceof KubernetesSite)) return {};
     const check = (): void => {
       const leaders = new Set(site.access.serversBehind(SERVICE).flatMap(({ leader }) => leader?.settings.id ?? []));
@@ -24,8 +26,7 @@ export const oneCluster: Checker = {
       },
       afterStep() {
         check();
-        const served = secretsIn(site.leader()?.replica?.entries ?? new Map());
-        const back = [...replaced.intersection(served).difference(model.live)];
+        const back = [...replaced.intersection(servedSecrets(scene)).difference(model.live)];
         if (back.length > 0)
           violated('old-disks', `a restore has replaced ${some(back)}, but the cluster serves that again`);
       },

@@ -8,7 +8,7 @@ import { CLUSTER, NAMESPACE } from '../world/site.ts';
 import { createAgain } from './deletions.ts';
 import { createAgainKeepingDisks, setAside } from './disks.ts';
 import { restoreByPlugin } from './restores.ts';
-import { noteRecovered } from './secrets.ts';
+import { noteRecovered, servedSecrets } from './secrets.ts';
 
 /** Runs a command, given its words after the pattern that it begins with. */
 type Action = (scene: InKubernetes, words: readonly string[]) => Promise<unknown> | undefined;
@@ -91,12 +91,12 @@ export async function saveSealKey({ site }: InKubernetes): Promise<void> {
 
 async function recoverEngine(scene: InKubernetes, words: readonly string[]): Promise<void> {
   const [secret = 'secret/'] = scene.model.lost;
-  await scene.site.plugin([
-    'recover',
-    ...words.map((word) => word.replace('PATH/', secret.replace(/\/.*/, '/'))),
-    '--yes',
-  ]);
-  noteRecovered(scene, scene.model.lost);
+  const engine = secret.replace(/\/.*/, '/');
+  const before = servedSecrets(scene);
+  await scene.site.plugin(['recover', ...words.map((word) => word.replace('PATH/', engine)), '--yes']);
+  // The backup may also have secrets that a restore has replaced since.
+  const written = [...servedSecrets(scene).difference(before)].filter((one) => one.startsWith(engine));
+  noteRecovered(scene, new Set([...scene.model.lost, ...written]));
 }
 
 function annotate({ site, model }: InKubernetes, words: readonly string[]): undefined {

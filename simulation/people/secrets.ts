@@ -38,9 +38,14 @@ export function deleteSecrets(scene: Scene, leader: Server, secrets: readonly st
   scene.model.remove(secrets);
 }
 
+/** The secrets that the leader of production has. */
+export function servedSecrets({ site }: Scene): Set<string> {
+  return secretsIn(site.leader()?.replica?.entries ?? new Map());
+}
+
 /** Notes those of these secrets that a `recover` has brought back, and returns how many. */
 export function noteRecovered(scene: Scene, secrets: Iterable<string>): number {
-  const present = secretsIn(scene.site.leader()?.replica?.entries ?? new Map());
+  const present = servedSecrets(scene);
   const back = [...secrets].filter((secret) => present.has(secret) && !scene.model.live.has(secret));
   scene.model.acknowledge(back);
   if (back.length > 0) scene.reached('a secret is recovered');
