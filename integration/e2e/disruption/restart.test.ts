@@ -44,7 +44,8 @@ test('a restarted operator changes nothing in idle clusters, and sends few reque
   // The pods are unschedulable: only the objects matter here.
   for (const name of names) await applyCluster(space(), name, { nodeSelector: { nowhere: 'yes' }, backup });
   for (const name of names) await chooseEmptyStart(space(), name);
-  for (const name of names) await untilCondition(space(), name, { type: 'Ready', status: 'False' });
+  for (const name of names)
+    await untilCondition(space(), name, { type: 'Ready', status: 'False', reason: 'MembersMissing' });
   await using operator = await operatorSpace();
   await sleep(5_000);
   const before = await versions();
