@@ -11,6 +11,7 @@ export const comesToRest: Checker = {
   name: 'comes-to-rest',
   start({ world, site }, violated) {
     const writes = new Set<string>();
+    const jobDeletions = new Set<string>();
     const runAgain = async (): Promise<void> => {
       if (site instanceof ServerSite) {
         await world.finish(site.startOn(site.production, ['prune'], { owner: PROBE }));
@@ -25,7 +26,10 @@ export const comesToRest: Checker = {
     return {
       observe(observation) {
         const write = writeIn(observation);
-        if (write !== undefined) writes.add(write);
+        if (write === undefined) return;
+        // A failed Job is kept for an hour, which may end at any time. One request then deletes it.
+        const isCleanUp = /^DELETE .*\/jobs\//.test(write) && !jobDeletions.has(write);
+        (isCleanUp ? jobDeletions : writes).add(write);
       },
       async atEnd({ outcome }) {
         if (outcome !== 'healthy') return;
@@ -46,8 +50,5 @@ export const comesToRest: Checker = {
 
 function writeIn(observation: Observation): string | undefined {
   if (observation.type === 'object') return observation.change.key;
-  if (observation.type !== 'request') return undefined;
-  const request = `${observation.method} ${observation.path}`;
-  // A failed Job is kept for an hour, which may end at any time.
-  return /^DELETE .*\/jobs\//.test(request) ? undefined : request;
+  return observation.type === 'request' ? `${observation.method} ${observation.path}` : undefined;
 }
