@@ -2908,3 +2908,61 @@
       - { do: followStatus, line: 1 }
       - { do: lifecycleRule, days: 1, onlyLarge: true }
       - { do: repairStore }
+
+- id: last-before-loss/with-id
+  says: A prune with keepLostFor deletes the last backup of an open alarm.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 2 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addPrivateKey, type: transit }
+      - { do: backUp }
+      - { do: deletePrivateKey, type: transit }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUpWithOtherPeriod, days: 0, afterDays: 3 }
+      - { do: pruneWithOtherPeriod, days: 1, afterDays: 0 }
+
+- id: kept-date/deleted
+  says: One backup without keepLostFor cuts a longer period to 30 days.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 90 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: addAuthMethod }
+      - { do: backUp }
+      - { do: disableAuthMethod }
+      - { do: backUp }
+      - { do: backUpWithOtherPeriod, days: 0, afterDays: 35 }
+
+- id: kept-date/earlier
+  says: One backup with a shorter keepLostFor moves the end of a period.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 90 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: addAuthMethod }
+      - { do: backUp }
+      - { do: disableAuthMethod }
+      - { do: backUp }
+      - { do: backUpWithOtherPeriod, days: 1, afterDays: 0 }

@@ -352,6 +352,24 @@
       - { do: deletePrivateKey, type: pki }
       - { do: backUp }
 
+- id: kept-date/earlier
+  says: No period is stored.
+  plant:
+    file: history/retention.ts
+    replace: '...(newPeriods.length > 0 && { newPeriods }),'
+    with: ''
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsOne
+    steps:
+      - { do: addAuthMethod }
+      - { do: backUp }
+      - { do: disableAuthMethod }
+      - { do: backUpWithOtherPeriod, days: 90, afterDays: 0 }
+      - { do: backUp }
+      - { do: backUp }
+
 - id: roll-back/owns-spec
   says: A roll-back leaves the fields of the new resource to the plugin.
   plant:

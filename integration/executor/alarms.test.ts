@@ -181,6 +181,25 @@ test.each([
   expect(Date.parse(keptLosses?.losses?.[0]?.until ?? '') - Date.now()).toBeGreaterThan(29.9 * 24 * 3_600_000);
 });
 
+test('RET-12: neither the setting of prune nor that of one backup releases the last backup before a loss', async () => {
+  await server.shell('bao auth enable -path=gone userpass; bao write auth/gone/users/ann password=p');
+  await server.shell(`bao secrets enable -path=dated transit; ${repeat(2, 'bao write -f dated/keys/k$n')}`);
+  const withMethod = await backUp(server, 'dated');
+  await server.shell('bao auth disable gone');
+  const withKey = await backUp(server, 'dated', '--keep-lost-for=90d');
+  await server.shell('bao write dated/keys/k1/config deletion_allowed=true; bao delete dated/keys/k1');
+  for (let run = 0; run < 2; run += 1) await backUp(server, 'dated');
+  const pruned = await reportOf(server, 'prune', '--max-count=1', '--keep-lost-for=1ms', ...storeOf('dated'));
+  expect([pruned.held?.lastGood, pruned.keptLosses]).toEqual([withKey.key, withKey.keptLosses]);
+  const { keptLosses, inventory } = await backUp(server, 'dated', '--max-count=1', '--keep-lost-for=1h');
+  expect(keptLosses?.losses).toContainEqual(withKey.keptLosses?.losses?.[0]);
+  expect(inventory).toMatchObject({ count: 3, oldest: withMethod.key });
+  expect(await server.execute('prune', '--max-count=1', '--keep-lost-for=999999999d', ...storeOf('dated'))).toEqual({
+    exitCode: 2,
+    output: expect.stringContaining('--keep-lost-for: "999999999d" is too long: write at most 106751d'),
+  });
+});
+
 test('RET-9: if the last backup with a lost auth method is damaged, the one before it stays', async () => {
   await server.shell('bao auth enable -path=rotten userpass; bao write auth/rotten/users/ann password=p');
   const sound = await backUp(server, 'rotten');

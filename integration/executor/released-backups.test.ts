@@ -233,8 +233,8 @@ describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor
   test('retention keeps the last backup with the lost engine, and raises no alarm', async () => {
     const plan: unknown = JSON.parse((await runIn(store(), [...prune, '--output=json'])).stdout);
     expect(plan).toMatchObject({
-      keep: [withEngine, withoutEngine, last].map((key) => ({ key })),
-      delete: [{ key: first }],
+      keep: [withEngine, last].map((key) => ({ key })),
+      delete: [first, withoutEngine].map((key) => ({ key })),
     });
     expect(plan).not.toHaveProperty('held');
   });

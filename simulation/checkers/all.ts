@@ -6,6 +6,7 @@ import { disksNamed } from './disks-named.ts';
 import { fullOffer } from './full-offer.ts';
 import { greenBackup } from './green-backup.ts';
 import { greenStatus } from './green-status.ts';
+import { keptDate } from './kept-date.ts';
 import { lastBeforeLoss } from './last-before-loss.ts';
 import { lastCopy } from './last-copy.ts';
 import { lastKey } from './last-key.ts';
@@ -26,6 +27,6 @@ import { sameVerdict } from './same-verdict.ts';
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
   ...[noCrash, noBusyLoop, ready, rollBack, oneCluster, oldDisk, disksNamed, lastCopy, fullOffer, lastKey, retention],
-  ...[lastBeforeLoss, latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
+  ...[lastBeforeLoss, keptDate, latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
   ...[currentConditions, noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

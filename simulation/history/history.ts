@@ -13,6 +13,7 @@ import { KUBERNETES_DISASTER_STEPS } from './steps/kubernetes-disasters.ts';
 import { KUBERNETES_LIFE_STEPS } from './steps/kubernetes-life.ts';
 import { KUBERNETES_PEOPLE_STEPS } from './steps/kubernetes-people.ts';
 import { PARTIAL_RESTORE_STEPS } from './steps/partial-restores.ts';
+import { PERIOD_STEPS } from './steps/periods.ts';
 import { QUIET_LOSS_STEPS } from './steps/quiet-losses.ts';
 import { ROLL_BACK_STEPS } from './steps/roll-backs.ts';
 import { SERVER_STEPS } from './steps/servers.ts';
@@ -55,6 +56,7 @@ export const STEP_KINDS: {
     ...CLONE_STEPS,
     ...NAMESPACE_STEPS,
     ...QUIET_LOSS_STEPS,
+    ...PERIOD_STEPS,
     ...PARTIAL_RESTORE_STEPS,
   ],
   kubernetes: [

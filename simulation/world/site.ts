@@ -11,7 +11,7 @@ export interface Retention {
   readonly minAgeDays?: number;
   readonly monthly?: number;
   /** How long the last backup of a lost engine is kept. It is set only beside a limit, and also applies to the copy. */
-  readonly keepLostForDays?: number;
+  readonly keepLostForDays?: number | undefined;
 }
 
 /** How production is backed up. */

@@ -1,5 +1,7 @@
 /** Ages of backups. Here `m` stands for minutes, and in restic and CloudNativePG for months. */
 import type * as z from 'zod';
+import { asFailure } from '../base/failure.ts';
+import { parseDuration } from '../base/units.ts';
 import { duration, withRules } from './schema.ts';
 
 /**
@@ -43,9 +45,15 @@ export function isAmbiguousAge(age = ''): boolean {
  * @param asMinutes the ages that count as minutes anyway
  */
 export function ageProblem(age: string | undefined, name: string, asMinutes = AMBIGUOUS): string | undefined {
-  return age !== undefined && MONTHS.test(age.trim()) && !asMinutes.includes(age.trim())
-    ? `${name}: "${age}" is refused, since ${NOT_MONTHS}: ${spellingsOf(age)}`
-    : undefined;
+  if (age === undefined) return undefined;
+  if (MONTHS.test(age.trim()) && !asMinutes.includes(age.trim()))
+    return `${name}: "${age}" is refused, since ${NOT_MONTHS}: ${spellingsOf(age)}`;
+  try {
+    parseDuration(age, name);
+    return undefined;
+  } catch (error) {
+    return asFailure(error).message;
+  }
 }
 
 /** The ages of a `retention` block, as they were written. */

@@ -20,9 +20,9 @@ function keepSetting(period: Period, name: string): Setting<number> & { readonly
 
 /** Checks an age, and returns it as text, since `60m` may mean months and `1h` does not. */
 function parseAge(text: string, name: string, asMinutes?: string[]): string {
+  parseDuration(text, name);
   const problem = ageProblem(text, name, asMinutes);
   if (problem !== undefined) throw new Failure('config', problem);
-  parseDuration(text, name);
   return text;
 }
 

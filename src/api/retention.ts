@@ -73,7 +73,7 @@ export const retentionSchema = z.object({
   minAge: ageSchema("No younger backup is deleted, by the store's clock.").optional(),
   keepLostFor: ageSchema(
     'For teams that remove secrets engines on purpose: a loss within single engines keeps the last backup with ' +
-      'that data for this long, such as 30d, and raises no alarm. Copies follow it, unless they set their own.',
+      'that data for this long, such as 30d, and raises no alarm. Copies follow it, unless theirs is longer.',
     NEVER_MINUTES,
   ).optional(),
   keep: keepSchema

@@ -1,4 +1,4 @@
-import { parseBytes, parseDuration } from '../base/units.ts';
+import { parseBytes, parseDuration, parseTimeout } from '../base/units.ts';
 import { RETENTION_SETTINGS } from './retention-settings.ts';
 import { RUN_SETTINGS } from './run-settings.ts';
 import { OPENBAO_SETTINGS } from './server-settings.ts';
@@ -27,7 +27,7 @@ export const SETTINGS = {
     env: 'BACKUP_STORE_TIMEOUT',
     description: 'time without a response from the store after which a request is retried; well below --stall',
     default: '15s',
-    parse: parseDuration,
+    parse: parseTimeout,
   },
   listingWait: {
     flag: 'listing-wait',
@@ -132,7 +132,7 @@ export const SETTINGS = {
       'how long the server that sends the snapshot may not respond before reading is aborted; ' +
       'a new leader is then tried',
     default: '3s',
-    parse: parseDuration,
+    parse: parseTimeout,
   },
   stall: {
     flag: 'stall',
@@ -140,7 +140,7 @@ export const SETTINGS = {
     env: 'BACKUP_STALL',
     description: 'how long the snapshot may make no progress before the run is aborted',
     default: '30s',
-    parse: parseDuration,
+    parse: parseTimeout,
   },
   minRate: {
     flag: 'min-rate',

@@ -146,8 +146,25 @@ export function partialKey(prefix: string, time: Date, random: string): string {
 /** The time in the key of a record of a restore; undefined for any other key. */
 export function restoreTime(key: string): Date | undefined {
   const [, stamp] = /(?:^|\/)restore-(\d{8}T\d{6}\.\d{3}Z)-[0-9a-f]{8}\.(?:started|ended|partial)$/.exec(key) ?? [];
-  const time = Date.parse(stamp?.replace(/^(.{4})(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:') ?? '');
+  return parseStamp(stamp);
+}
+
+function parseStamp(stamp = ''): Date | undefined {
+  const time = Date.parse(stamp.replace(/^(.{4})(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'));
   return Number.isNaN(time) ? undefined : new Date(time);
+}
+
+/** The key of a record that a backup stays until a date. `digest` has eight hex digits. */
+export function periodKey(backup: string, until: Date, digest: string): string {
+  return backup.replace(/[^/]+$/, `kept-$&-until-${stampOf(until)}-${digest}`);
+}
+
+/** The backup and the date in the key of a record of a period; undefined for any other key. */
+export function parsePeriodKey(record: string): { key: string; until: Date } | undefined {
+  const [, folder = '', name = '', stamp] =
+    /^(.*\/)kept-([^/]+)-until-(\d{8}T[\d.]{10}Z)-[\da-f]{8}$/.exec(record) ?? [];
+  const until = parseStamp(stamp);
+  return until && parseObjectKey(folder + name) && { key: folder + name, until };
 }
 
 /** The key of the record that a backup is accepted. */
@@ -161,12 +178,12 @@ export function acceptedBackup(record: string): string | undefined {
   return backup !== record && parseObjectKey(backup) !== undefined ? backup : undefined;
 }
 
-/** Whether a key is that of a record of a restore or an acceptance, directly below a cluster's prefix. */
+/** Whether a key is that of a record of a restore, an acceptance or a period, directly below a cluster's prefix. */
 export function isRecordKey(key: string, prefix: string): boolean {
   return (
     key.startsWith(prefix) &&
     !key.includes('/', prefix.length) &&
-    (restoreTime(key) ?? acceptedBackup(key)) !== undefined
+    (restoreTime(key) ?? acceptedBackup(key) ?? parsePeriodKey(key)) !== undefined
   );
 }
 

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
+import { LONGEST_DURATION_MS } from '../base/units.ts';
 import type { VerifiedArchive } from './archive.ts';
 import { about } from './backup-names.ts';
 import { formatEngineList, formatLastingList, formatSeparateList, MAX_LIST_BYTES } from './engine-list.ts';
@@ -89,7 +90,12 @@ export const manifestSchema = z.object({
    */
   isTest: z.literal(true).optional().catch(undefined),
   /** The setting `keepLostFor` of its run. Restores and copies go by that of the newest backup. */
-  keepLostSeconds: z.number().positive().optional().catch(undefined),
+  keepLostSeconds: z
+    .number()
+    .positive()
+    .max(LONGEST_DURATION_MS / 1_000)
+    .optional()
+    .catch(undefined),
   /**
    * The server's version when the backup was made; absent where the run was killed before it could write the manifest
    * itself.

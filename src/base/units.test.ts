@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { formatBytes, formatDuration, parseBytes, parseDuration } from './units.ts';
+import { formatBytes, formatDuration, parseBytes, parseDuration, parseTimeout } from './units.ts';
 
 test.each([
   ['10485760', 10_485_760],
@@ -54,4 +54,11 @@ describe('for people', () => {
 
 test('a slow rate has whole bytes', () => {
   expect(formatBytes(382.2304898573833)).toBe('382 B');
+});
+
+test('a duration ends at a valid date, and a timeout fits a timer', () => {
+  expect(new Date(Date.now() + parseDuration('106751d', 'x')).getUTCFullYear()).toBeLessThan(9_999);
+  expect(() => parseDuration('106751d1h', 'maxAge')).toThrow('maxAge: "106751d1h" is too long: write at most 106751d');
+  expect(parseTimeout('24d', 'x')).toBeLessThan(2 ** 31);
+  expect(() => parseTimeout('4w', '--stall')).toThrow('--stall: "4w" is too long: write at most 24d');
 });

@@ -58,12 +58,22 @@ export function parseBytes(text: string, field: string): number {
   return bytes;
 }
 
+/** The longest duration that Go, and so OpenBao, can have: 292 years. Any date plus this is still a valid date. */
+export const LONGEST_DURATION_MS = 106_751 * 86_400_000;
+/** The longest timeout, in whole days. Node fires a timer of 2^31 milliseconds or more at once. */
+const LONGEST_TIMEOUT_MS = 24 * 86_400_000;
+
+/** Like {@link parseDuration}, for a duration that a timer measures. */
+export function parseTimeout(text: string, field: string): number {
+  return parseDuration(text, field, LONGEST_TIMEOUT_MS);
+}
+
 /**
  * Milliseconds from a Go duration such as `168h`, `1h30m` or `500ms`, as Kubernetes resources write it. Days (`7d`) and
  * weeks (`2w`), which Go does not know, are those of 24 hours.
- * @throws {Failure} `config`, naming `field`, for anything else, negative ones included
+ * @throws {Failure} `config`, naming `field`, for anything else, also for a negative duration or one above `limitMs`
  */
-export function parseDuration(text: string, field: string): number {
+export function parseDuration(text: string, field: string, limitMs = LONGEST_DURATION_MS): number {
   const given = text.trim();
   const parts = [...given.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w)\s*/g)];
   const whole = parts.map((part) => part[0]).join('');
@@ -73,7 +83,9 @@ export function parseDuration(text: string, field: string): number {
       hint: 'Write it like 7d, 168h, 1h30m or 45s, with a unit in small letters. There is no unit for months or years.',
     });
   }
-  return parts.reduce((sum, part) => sum + Number(part[1]) * (MILLISECONDS[part[2] ?? ''] ?? 0), 0);
+  const total = parts.reduce((sum, part) => sum + Number(part[1]) * (MILLISECONDS[part[2] ?? ''] ?? 0), 0);
+  if (total <= limitMs) return total;
+  throw new Failure('config', `${field}: "${text}" is too long: write at most ${limitMs / 86_400_000}d`);
 }
 
 /** Formats bytes in decimal units, as stores and networks count them: `12.3 MB`. */

@@ -147,6 +147,7 @@ function breakFromMark(
     engine,
     isOfLasting,
     isQuiet: isOfOldVersions,
+    isMarked: true,
   };
 }
 

@@ -94,7 +94,7 @@ test('a pre-restore backup that is too old stays as long as it explains a loss',
     held: undefined,
   });
   // The last backup with the engine that the restore has discarded stays for 30 days.
-  expect(run(['', 'a:9', ...rest], undefined, limits)).toEqual({ kept: [2, 3, 5, 7, 8], held: undefined });
+  expect(run(['', 'a:9', ...rest], undefined, limits)).toEqual({ kept: [2, 5, 7, 8], held: undefined });
   expect(run(['', 'a:9', ...rest, ...repeatDay(26, '')], undefined, limits).kept).toEqual([5, 33, 34]);
 });
 
@@ -150,7 +150,7 @@ test('an engine that is back without a record of its restore may be of any backu
 
 test('a whole restore ends the alarm, and the backup that it named stays for 30 days from then', () => {
   const days = ['a:9', ...repeatDay(40, ''), restore('', 0)];
-  expect(run([...days, ...repeatDay(30, refilled)])).toEqual({ kept: [0, 41, 42, 70, 71] });
+  expect(run([...days, ...repeatDay(30, refilled)])).toEqual({ kept: [0, 41, 70, 71] });
   expect(run([...days, ...repeatDay(32, refilled)])).toEqual({ kept: [41, 72, 73] });
   expect(run([...days, ...repeatDay(4, refilled)], 43).kept).not.toContain(0);
 });

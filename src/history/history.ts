@@ -37,7 +37,7 @@ export interface Break {
    * whatever else is deleted.
    */
   readonly withData: readonly string[];
-  /** The key of the last backup that still shows the loss. Retention keeps it, since the message names it. */
+  /** The key of the last backup that still shows the loss. It stays during an alarm, whose message names it. */
   readonly evidence?: string | undefined;
   /** The engine, auth method or namespace that has lost data. `hasVanished` is true if it is known to be gone. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
@@ -46,8 +46,8 @@ export interface Break {
    * still keeps its backups for a period from there.
    */
   readonly endedAt?: string | undefined;
-  /** Set if the break raises no alarm: the key of the backup at which the period starts, and the period's end. */
-  readonly kept?: { readonly since: string; readonly until: Date };
+  /** Set if the break raises no alarm. */
+  readonly kept?: { readonly since: string; readonly start: Date; readonly until: Date } | undefined;
   /**
    * Set if the lasting counts (see counts.ts) show the loss. Earlier releases compare all entries, including those that
    * expire, so their losses may be false alarms.
@@ -55,6 +55,8 @@ export interface Break {
   readonly isOfLasting?: boolean | undefined;
   /** Set for a loss that raises no alarm: of an auth method, a namespace, or only old versions of secrets. */
   readonly isQuiet?: boolean | undefined;
+  /** Set if the break was read from a mark. */
+  readonly isMarked?: boolean;
   /**
    * Set if only a mark shows the break, and the marked backup has vanished. The break is reported, but there is no
    * backup to keep or to choose.
@@ -170,6 +172,19 @@ export interface BreakMark {
   readonly isOrphan?: boolean;
 }
 
+/** The date until which a backup stays after a loss. Only `key` and `until` are known if its record cannot be read. */
+export interface LossPeriod {
+  readonly key: string;
+  readonly until: Date;
+  /** The ID of the engine, or else the kind of the break. */
+  readonly subject?: string | undefined;
+  /** The key of the backup with which the period began, and that backup's time. */
+  readonly since?: string | undefined;
+  readonly start?: Date | undefined;
+  /** Set if a restore has ended a marked break: the key of its first bad backup. */
+  readonly ends?: string | undefined;
+}
+
 /** What a store has recorded about one cluster, besides its backups. */
 export interface Past {
   /** The restores, oldest first. */
@@ -177,6 +192,7 @@ export interface Past {
   readonly partialRestores?: readonly PartialRestore[] | undefined;
   readonly acceptances: readonly Acceptance[];
   readonly marks: readonly BreakMark[];
+  readonly periods?: readonly LossPeriod[] | undefined;
 }
 
 /** A past in which nothing has happened. */

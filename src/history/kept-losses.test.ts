@@ -16,12 +16,12 @@ const lostFor = (days: number): Day[] => [keeping(BOTH), keeping(BOTH), ...repea
 test('the last backup with a lost engine is kept for that long after the first without it, and nothing is held', () => {
   const [since, until] = [1, 7].map((day) => new Date(day * DAY_MS).toISOString());
   expect(run(lostFor(5))).toEqual({
-    kept: [1, 2, 5, 6],
+    kept: [1, 5, 6],
     keptLosses: {
       losses: [{ what: expect.stringContaining('UUID branch'), engine: 'branch', backup: dayKey(1), since, until }],
     },
   });
-  expect(run(lostFor(6))).toEqual({ kept: [2, 6, 7] });
+  expect(run(lostFor(6))).toEqual({ kept: [6, 7] });
   expect(run(lostFor(7))).toEqual({ kept: [7, 8] });
 });
 
@@ -48,7 +48,7 @@ test('a loss from before the setting is kept for the whole time too', () => {
   const before = [BOTH, ...repeatDay(20, ONE)];
   expect(run(before).held?.reason).toBe('EntriesLost');
   expect(run([...before, ...repeatDay(5, keeping(ONE))])).toMatchObject({
-    kept: [0, 21, 24, 25],
+    kept: [0, 24, 25],
     held: undefined,
   });
   expect(run([...before, ...repeatDay(7, keeping(ONE))]).kept).toEqual([26, 27]);
@@ -58,10 +58,28 @@ test('once the setting is removed, a loss that is still kept raises an alarm', (
   expect(run([...lostFor(2), ONE]).held).toMatchObject({ reason: 'EntriesLost', lastGood: dayKey(1) });
 });
 
+test.each([
+  ['a shorter setting', [keeping(ONE, 1)], 7],
+  ['a shorter setting after an alarm', [ONE, keeping(ONE, 1)], 9],
+  ['a longer setting, once', [keeping(ONE, 9), keeping(ONE, 1)], 11],
+])('the end of a period only moves later, with %s', (_what, changed, end) => {
+  const days = [...lostFor(1), ...changed];
+  const on = (day: number) => run([...days, ...repeatDay(day + 1 - days.length, keeping(ONE, 1))]);
+  const until = Date.parse(on(6).keptLosses?.losses?.[0]?.until ?? '') / DAY_MS;
+  expect([until, on(end - 1).kept[0], on(end).kept[0]]).toEqual([end, 1, end - 1]);
+});
+
+test('a second loss of an engine has a period of its own, also after the first is over', () => {
+  const days = [keeping('a:900 b:40'), ...repeatDay(9, keeping('a:900 b:15')), keeping('a:900')];
+  expect(run(days, undefined, { pinned: [dayKey(0)] }).keptLosses?.losses).toMatchObject([
+    { backup: dayKey(9), until: new Date(15 * DAY_MS).toISOString() },
+  ]);
+});
+
 test('a loss that has ended does not begin again because a pin keeps an older backup with its data', () => {
   for (let days = 6; days < 20; days += 1) {
     const { kept, ...reported } = run(lostFor(days), undefined, { pinned: [dayKey(0)] });
-    expect([kept, reported]).toEqual([[0, 2, days, days + 1], {}]);
+    expect([kept, reported]).toEqual([[0, days, days + 1], {}]);
   }
 });
 
@@ -121,11 +139,13 @@ test('latest is not refused, also on a machine that does not have the setting', 
 });
 
 test.each([
-  ['stored in the backups', undefined, [1, 2, 5]],
-  ['set for the copy', DAY_MS, [2, 5]],
-])('a copy keeps the last good backup for the period that is %s', (_what, keepLostFor, days) => {
+  ['stored in the backups', undefined, 5, [1, 5]],
+  ['stored in the backups, if its own is shorter', DAY_MS, 5, [1, 5]],
+  ['set for the copy, if that is longer', 9 * DAY_MS, 10, [1, 5]],
+  ['set for the copy, and no longer', 9 * DAY_MS, 11, [5]],
+])('a copy keeps the last good backup for the period that is %s', (_what, keepLostFor, today, days) => {
   const lists = { source: backups, copy: [], past: EMPTY_PAST, latest: backups.at(-1) };
-  const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY_MS }, new Date(5 * DAY_MS));
+  const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY_MS }, new Date(today * DAY_MS));
   expect(wanted.map(({ key }) => key)).toEqual(days.map(dayKey));
 });
 

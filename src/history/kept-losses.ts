@@ -1,24 +1,13 @@
 /**
  * Gives a period to each break that raises no alarm: one that a restore has ended, one that is quiet, and with
- * `keepLostFor` any loss within single engines. Its backups stay until the period ends. Each backup stores the setting
- * in its manifest, so a restore or a copy on another machine comes to the same result as the backup did.
+ * `keepLostFor` any loss within single engines. The first run that sees a period stores its end, which later runs can
+ * only move later.
  */
 import { canBeLatest, type ListedBackup } from './backup.ts';
-import { type Break, newestWithData } from './history.ts';
+import { type Break, type LossPeriod, newestWithData } from './history.ts';
 
-/** The period, unless `keepLostFor` says otherwise: 30 days. */
+/** The period without `keepLostFor`: 30 days. */
 const KEPT_MS = 30 * 24 * 3_600_000;
-
-/**
- * Returns the milliseconds for which losses are kept, as stored in the last eligible backup up to `newest`. Returns
- * undefined if that backup has no such setting, so that losses raise an alarm.
- */
-export function keepLostForAt(lineage: readonly ListedBackup[], newest: ListedBackup): number | undefined {
-  const last = canBeLatest(newest)
-    ? newest
-    : lineage.findLast((backup) => canBeLatest(backup) && backup.key < newest.key);
-  return last?.keepLostSeconds === undefined ? undefined : last.keepLostSeconds * 1_000;
-}
 
 /** Whether a break needs a decision by a person, because it has no period. */
 export function isAlarm({ kept }: Break): boolean {
@@ -35,61 +24,111 @@ export function isOpenAt(found: Break, now: Date): boolean {
   return found.endedAt === undefined && keepsBackupsAt(found, now);
 }
 
+const subjectOf = ({ engine, kind }: Break): string => engine?.id ?? kind;
+
 /**
  * Returns the breaks, with `kept` set on each that raises no alarm.
  * @param lineage the backups that lead to the newest backup
- * @param keepLostFor in milliseconds
+ * @param keepLostFor the run's own setting in milliseconds, which can only lengthen a period
  */
 export function keepLosses(
   breaks: readonly Break[],
   lineage: readonly ListedBackup[],
-  keepLostFor: number | undefined,
+  periods: readonly LossPeriod[] = [],
+  keepLostFor = 0,
 ): Break[] {
+  const bySubject = Map.groupBy(periods, ({ subject }) => subject);
+  const storedFor = (found: Break): LossPeriod[] => bySubject.get(subjectOf(found)) ?? [];
+  // The backup that showed the end of a marked break may have been deleted since.
+  const all = breaks.map((each) => {
+    const { lastGood, firstBad = lastGood, isMarked } = each;
+    const end = storedFor(each).find(({ key, ends }) => isMarked && key === lastGood && ends === firstBad);
+    return { ...each, endedAt: end?.since ?? each.endedAt };
+  });
   // Engines that were lost together with half of all entries belong to that break of the whole cluster, and stay
   // alarms.
-  const ofCluster = new Set(
-    breaks.flatMap(({ keepsAll, endedAt, firstBad }) => (keepsAll && !endedAt ? firstBad : [])),
-  );
-  return breaks.map((each) => {
-    const { kind, firstBad, isQuiet, endedAt } = each;
-    const isCovered = kind === 'EntriesLost' && (keepLostFor !== undefined || isQuiet === true);
-    // A break without `firstBad` comes from a mark of 0.2.0, which does not say what was lost.
-    const from = endedAt ?? (isCovered && !ofCluster.has(firstBad) ? firstBad : undefined);
-    const since = from === undefined ? undefined : findStartOfPeriod(from, each, lineage);
-    if (since === undefined) return each;
-    // The period starts by the later of the two clocks, since either may be behind.
-    const start = Math.max(since.finished.getTime(), since.stored?.getTime() ?? 0);
-    return { ...each, kept: { since: since.key, until: new Date(start + (keepLostFor ?? KEPT_MS)) } };
+  const ofCluster = new Set(all.flatMap(({ keepsAll, endedAt, firstBad }) => (keepsAll && !endedAt ? firstBad : [])));
+  return all.map((each) => {
+    const { kind, firstBad, endedAt } = each;
+    const from = endedAt ?? (kind === 'EntriesLost' && !ofCluster.has(firstBad) ? firstBad : undefined);
+    const later = from === undefined ? [] : backupsFrom(from, each, lineage);
+    const kept = findPeriod(each, { lineage, later, stored: storedFor(each), keepLostFor });
+    return kept === undefined ? each : { ...each, kept };
   });
 }
 
-/**
- * Returns the backup at which a period starts: the first from the key `from` on that has the setting. Otherwise turning
- * the setting on could delete the last good backup of an old loss at once. A clock that was behind gives `from` an
- * early key, so only backups after those with the lost data count.
- */
-function findStartOfPeriod(from: string, found: Break, lineage: readonly ListedBackup[]): ListedBackup | undefined {
-  const after = lineage.findIndex(({ key }) => key === newestWithData(found));
+/** Returns the backups from the key `from` on. If that one is deleted, they begin after those with the lost data. */
+function backupsFrom(from: string, found: Break, lineage: readonly ListedBackup[]): ListedBackup[] {
   const at = lineage.findIndex(({ key }) => key === from);
-  const later = at < 0 ? lineage.slice(after + 1).filter(({ key }) => key > from) : lineage.slice(at);
-  return later.find(({ keepLostSeconds }) => keepLostSeconds !== undefined) ?? later[0];
+  if (at >= 0) return lineage.slice(at);
+  const last = newestWithData(found);
+  return lineage.slice(lineage.findIndex(({ key }) => key === last) + 1).filter(({ key }) => key > from);
 }
 
-/**
- * Returns the keys of the backups at which the periods of kept losses start. Retention keeps these backups, or a period
- * would start again with a later backup. One backup is enough for all periods that have ended. It is needed while the
- * calendar or a pin keeps an older backup with the lost data.
- */
-export function backupsDatingLosses(breaks: readonly Break[], now: Date): Set<string> {
-  const { running = [], ended = [] } = Object.groupBy(
-    breaks.flatMap(({ kept }) => kept ?? []),
-    ({ until }) => (until > now ? 'running' : 'ended'),
+interface Evidence {
+  readonly lineage: readonly ListedBackup[];
+  /** The backups that show the loss, or its end. */
+  readonly later: readonly ListedBackup[];
+  /** The stored periods of the same engine. */
+  readonly stored: readonly LossPeriod[];
+  readonly keepLostFor: number;
+}
+
+/** Returns the period of a break, or undefined while it raises an alarm. */
+function findPeriod(found: Break, { lineage, later, stored, keepLostFor }: Evidence): Break['kept'] {
+  const mayAlarm = found.endedAt === undefined && found.isQuiet !== true;
+  const settings = [...later.filter(canBeLatest), ...[lineage.findLast(canBeLatest) ?? []].flat()];
+  // Each backup without the setting raises the alarm, so a period begins only with the backup after the last of them.
+  const alarmed = mayAlarm ? settings.findLast(({ keepLostSeconds }) => keepLostSeconds === undefined) : undefined;
+  if (mayAlarm && alarmed === settings.at(-1)) return undefined;
+  const during = later.slice(later.findIndex((backup) => backup === alarmed) + 1);
+  const [first] = during;
+  if (first === undefined) return undefined;
+  const { since = first.key, start = startOf(during.find((backup) => backup.keepLostSeconds) ?? first) } =
+    findBegun(stored, lineage[lineage.indexOf(first) - 1], first) ?? {};
+  const length = settings.reduce(
+    (longest, { keepLostSeconds = mayAlarm ? 0 : KEPT_MS / 1_000 }) => Math.max(longest, keepLostSeconds * 1_000),
+    keepLostFor,
   );
-  return new Set([
-    ...running.map(({ since }) => since),
-    ...ended
-      .map(({ since }) => since)
-      .sort()
-      .slice(-1),
-  ]);
+  const ends = stored.flatMap((each) => (found.withData.includes(each.key) || each.since === since ? +each.until : []));
+  return { since, start, until: new Date(Math.max(start.getTime() + (length || KEPT_MS), ...ends)) };
+}
+
+/** A period starts by the later of the two clocks, since either may be behind. */
+function startOf({ finished, stored = finished }: ListedBackup): Date {
+  return stored > finished ? stored : finished;
+}
+
+/** Returns the last stored period that began after one backup, and no later than the next one that is still stored. */
+function findBegun(
+  stored: readonly LossPeriod[],
+  previous: ListedBackup | undefined,
+  next: ListedBackup,
+): LossPeriod | undefined {
+  const { key = '', stored: received = new Date(0) } = previous ?? {};
+  const isBetween = ({ since = '', start = new Date(0) }: LossPeriod): boolean =>
+    key < since && since <= next.key && received <= start;
+  return stored
+    .filter((period) => period.key === key || isBetween(period))
+    .sort((a, b) => Number(a.start) - Number(b.start))
+    .at(-1);
+}
+
+/** Returns the periods of some breaks that the store does not have yet, one for each backup that they keep. */
+export function unstoredPeriods(
+  breaks: readonly Break[],
+  lineage: readonly ListedBackup[],
+  stored: readonly LossPeriod[] = [],
+): LossPeriod[] {
+  const identify = ({ key, subject, since, ends, until }: LossPeriod): string =>
+    [key, subject, since, ends, +until].join();
+  const known = new Set(stored.map(identify));
+  // An end that only a pre-restore backup shows can still be undone.
+  const eligible = new Set(lineage.filter(canBeLatest).map(({ key }) => key));
+  return breaks.flatMap((each) => {
+    const { kept, endedAt = '', lastGood, firstBad = lastGood, withData, isMarked } = each;
+    const ends = isMarked && eligible.has(endedAt) ? firstBad : undefined;
+    const periods = kept ? withData.map((key) => ({ key, subject: subjectOf(each), ...kept, ends })) : [];
+    return periods.filter((period) => !known.has(identify(period)));
+  });
 }

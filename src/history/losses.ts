@@ -88,7 +88,7 @@ function nameBackups(
 }
 
 /** Returns, by key, until when the breaks without an alarm keep a backup. Several losses can keep the same one. */
-export function endsOfKeeping(breaks: readonly Break[]): Map<string, Date> {
+function endsOfKeeping(breaks: readonly Break[]): Map<string, Date> {
   const ends = breaks.flatMap(({ withData, kept }) => (kept ? withData.map((key) => [key, kept.until] as const) : []));
   return new Map(ends.sort(([, a], [, b]) => a.getTime() - b.getTime()));
 }

@@ -46,7 +46,7 @@ const LOST = 'b:90';
 
 test('the backup that the alarm has named stays for 30 days after the restore, and no loss is listed', () => {
   const before = [WHOLE, ...repeatDay(40, LOST)];
-  expect(restored(0, before, repeatDay(30, WHOLE))).toEqual({ kept: [0, 40, 41, 69, 70] });
+  expect(restored(0, before, repeatDay(30, WHOLE))).toEqual({ kept: [0, 69, 70] });
   expect(restored(0, before, repeatDay(32, WHOLE))).toEqual({ kept: [71, 72] });
 });
 
@@ -54,7 +54,7 @@ test('with keepLostFor, that period starts again at the restore', () => {
   const keeping = (engines: string) => ({ contents: contentsWith(engines), keepLostSeconds: 5 * 86_400 });
   const before = [keeping(WHOLE), ...repeatDay(4, keeping(LOST))];
   const after = (days: number) => restored(0, before, repeatDay(days, keeping(WHOLE)));
-  expect([after(5).kept[0], after(5).keptLosses, after(6).kept[0]]).toEqual([0, undefined, 5]);
+  expect([after(5).kept[0], after(5).keptLosses, after(6).kept[0]]).toEqual([0, undefined, 9]);
 });
 
 test('a restore from an older backup with the same counts leaves the alarm, and the newer backup', () => {
@@ -90,7 +90,7 @@ describe('a loss that only the pre-restore backup shows', () => {
   });
 
   test.each([0, 1])('raises none after the restore of backup %i, and its last backup stays for 30 days', (day) => {
-    expect(restored(day, before, repeatDay(30, WHOLE))).toEqual({ kept: [1, 2, 3, 31, 32] });
+    expect(restored(day, before, repeatDay(30, WHOLE))).toEqual({ kept: [1, 2, 31, 32] });
     expect(restored(day, before, repeatDay(32, WHOLE))).toEqual({ kept: [2, 33, 34] });
   });
 });

@@ -156,7 +156,7 @@ describe.each([
 
   test('keeps its last backup for 30 days once it is gone, without an alarm', () => {
     const keptLosses = { losses: [expect.objectContaining({ what, backup: dayKey(0) })] };
-    expect(run([before, ...repeatDay(30, after)])).toEqual({ kept: [0, 1, 29, 30], keptLosses });
+    expect(run([before, ...repeatDay(30, after)])).toEqual({ kept: [0, 29, 30], keptLosses });
     expect(run([before, ...repeatDay(32, after)])).toEqual({ kept: [31, 32] });
   });
 
@@ -220,7 +220,7 @@ describe('old versions of secrets that still exist', () => {
   const few = only({ kv: kv2(100, 200) });
 
   test('keep their backup for 30 days without an alarm, although they were most of all data', () => {
-    const expected = { kept: [0, 1, 29, 30], held: undefined, keptLosses: { losses: [{ backup: dayKey(0) }] } };
+    const expected = { kept: [0, 29, 30], held: undefined, keptLosses: { losses: [{ backup: dayKey(0) }] } };
     expect(run([many, ...repeatDay(30, few)])).toMatchObject(expected);
     expect(run([many, ...repeatDay(33, few)])).toEqual({ kept: [32, 33] });
   });
@@ -260,9 +260,13 @@ describe('beside the manifests of 0.4.0', () => {
     ['a key', [beside(transit(2)), beside(transit(1))]],
     ['identities', [beside(identity(40)), beside(identity(0, 40))]],
     ['half of all data', slowLoss],
-    ['the only engine', smallServer],
   ])('the upgrade opens no break for the earlier loss of %s', (_what, days) => {
     expect(run([...days.map(byEarlierRelease), ...repeatDay(3, days.at(-1) ?? {})]).held).toBeUndefined();
+  });
+
+  test('a small server that has lost its only engine gets the alarm, while the last backup with it is there', () => {
+    const { held } = run([...smallServer.map(byEarlierRelease), ...repeatDay(3, smallServer[1] ?? {})]);
+    expect(held?.lastGood).toBe(dayKey(0));
   });
 
   test('the upgrade ends no break', () => {

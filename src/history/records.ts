@@ -1,9 +1,10 @@
 /**
- * The formats of the objects in a cluster's folder that record restores, acceptances and breaks. Each object is written
- * once, and never changed.
+ * The formats of the objects in a cluster's folder that record restores, acceptances, breaks and periods. Each object
+ * is written once, and never changed.
  */
+import { posix } from 'node:path';
 import * as z from 'zod';
-import { BREAK_KINDS, type Restore } from './history.ts';
+import { BREAK_KINDS, type LossPeriod, type Restore } from './history.ts';
 
 const line = z.string().regex(/^\P{Cc}+$/u);
 const time = z.iso.datetime().transform((text) => new Date(text));
@@ -66,6 +67,12 @@ export const partialSchema = z.object({
  */
 export const acceptedSchema = z.object({ origin: z.string().optional() });
 
+/**
+ * The record `kept-<backup>-until-<time>-<digest>` of a {@link LossPeriod}. It names backups by their file names. A
+ * later end is a further record.
+ */
+export const periodSchema = z.object({ subject: line, since: line, start: time, ends: line.optional() });
+
 const breakSchema = z.object({
   kind: z.enum(BREAK_KINDS),
   firstBad: line.optional(),
@@ -109,4 +116,11 @@ export function restoreFromRecords(
   return applied
     ? { ...restore, ...confirmed, time: last > begun ? last : begun, received: ended.received }
     : undefined;
+}
+
+/** Returns a period with the keys that its backups have below a prefix. */
+export function periodBelow(prefix: string, period: LossPeriod): LossPeriod {
+  const { key, since, ends } = period;
+  const moved = (other: string): string => prefix + posix.basename(other);
+  return { ...period, key: moved(key), since: since && moved(since), ends: ends && moved(ends) };
 }

@@ -8,13 +8,14 @@ import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { firstNames } from '../base/first-names.ts';
 import { byKey } from '../base/paths.ts';
+import { formatTime } from '../base/units.ts';
 import { backupName, isAccepted } from './acceptance.ts';
 import { isFromElsewhere, sourceUrl } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { MAX_OTHER_SERVERS } from './clones.ts';
 import { hasId } from './counts.ts';
-import { type Break, byScope, type History, openRestores, restoredKey } from './history.ts';
+import { type Break, byScope, type History, type LossPeriod, openRestores, restoredKey } from './history.ts';
 import { isAlarm } from './kept-losses.ts';
 import { byFinish } from './latest.ts';
 import type { CallerContext, Lineage } from './lineage.ts';
@@ -151,6 +152,17 @@ export function lossOfPredecessors(earlier: readonly ListedBackup[], breaks: rea
   const isCovered = breaks.some(({ kind }) => kind === 'OtherCluster');
   if (earlier.length === 0 || isCovered) return [];
   return [{ what: `the data of an earlier cluster with this name, whose ${earlier.length} backup(s) stay` }];
+}
+
+/** Returns the rule that keeps each backup until its last period ends, unless a later backup is accepted. */
+export function ruleOfPeriods(periods: readonly LossPeriod[], lineage: Lineage, now: Date): KeepRule {
+  const acceptance = acceptanceContext(lineage.backups, lineage.accepted);
+  const position = new Map(lineage.backups.map(({ key }, at) => [key, at]));
+  const start = lineage.backups.length - lineage.compared.length;
+  const isGivenUp = (key: string): boolean => (position.get(key) ?? (isAccepted(key, acceptance) ? -1 : start)) < start;
+  const running = periods.filter(({ key, until }) => until > now && !isGivenUp(key));
+  const ends = new Map(running.sort((a, b) => +a.until - +b.until).map(({ key, until }) => [key, formatTime(until)]));
+  return ['BeforeLoss', (key) => ends.has(key) && ` ${ends.get(key)}`];
 }
 
 /**

@@ -23,9 +23,7 @@ export interface Limits {
   readonly ambiguousMaxAge?: string | undefined;
   /** The age in milliseconds below which no backup is deleted. */
   readonly minAge?: number | undefined;
-  /**
-   * The milliseconds for which a loss within single engines keeps its last good backup, instead of raising an alarm.
-   */
+  /** The milliseconds for which a loss without an alarm keeps its last good backup, at least. */
   readonly keepLostFor?: number | undefined;
   readonly keep?: Calendar | undefined;
   /** The keys or short IDs of backups that are never deleted. */

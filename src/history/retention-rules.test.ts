@@ -234,9 +234,9 @@ describe('in a thinned history', () => {
       ['2026-01-12', has('a:9 b:90')],
       ['2026-01-13', has('a:9 b:90')],
     );
-    expect(thin(backups)).toEqual([undefined, [0, 1, 3, 4, 5]]);
+    expect(thin(backups)).toEqual([undefined, [0, 1, 3, 5]]);
     const later = made(['2026-02-12', has('a:9 b:90')]).map((each) => ({ ...each, raft: { index: 6, term: 1 } }));
-    expect(thin([...backups, ...later])).toEqual([undefined, [0, 3, 4, 6]]);
+    expect(thin([...backups, ...later])).toEqual([undefined, [0, 3, 6]]);
   });
 });
 

@@ -9,14 +9,13 @@ import type { LossList } from '../api/losses.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { byKey } from '../base/paths.ts';
-import { formatTime } from '../base/units.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { backupsOfStrangers, MAX_OTHER_SERVERS } from './clones.ts';
-import type { Break, History, Past } from './history.ts';
+import type { Break, History, LossPeriod, Past } from './history.ts';
 import { findPredecessors } from './identity-breaks.ts';
-import { backupsDatingLosses, isOpenAt, keepLosses, keepLostForAt, keepsBackupsAt } from './kept-losses.ts';
+import { isAlarm, isOpenAt, keepLosses, keepsBackupsAt, unstoredPeriods } from './kept-losses.ts';
 import { findLineage, type Lineage } from './lineage.ts';
-import { endsOfKeeping, listKeptLosses, listLosses } from './losses.ts';
+import { listKeptLosses, listLosses } from './losses.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import {
   assessLeftovers,
@@ -30,6 +29,7 @@ import {
   type Leftover,
   lossOfPredecessors,
   lossOfStrangers,
+  ruleOfPeriods,
   rulesOfChoice,
   rulesOfDecisions,
   rulesOfRestores,
@@ -128,6 +128,8 @@ export interface RetentionPlan {
   readonly withLostData?: readonly string[];
   /** The keys of the backups that stay for a period, although a restore has ended their breaks. */
   readonly beforeEndedLosses?: readonly string[];
+  /** The periods that have begun or grown. They have to be stored before anything is deleted. */
+  readonly newPeriods?: readonly LossPeriod[];
   /** The pins that name no backup. Nothing is deleted then, because any backup may be the one that was meant. */
   readonly missingPins?: readonly string[];
   /** Set if `maxAge` was probably meant as months. Nothing is deleted then. */
@@ -167,7 +169,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
       ['AgeInMonths', () => ageInMonths !== undefined],
     ],
   );
-  const guarded = hasLimit(policy) ? addSafeguards(assessed, evaluation, stored, policy) : assessed;
+  const guarded = hasLimit(policy) ? addSafeguards(assessed, evaluation, stored, { ...policy, now }) : assessed;
   const plan = {
     ...(missingPins.length > 0 && { missingPins }),
     ...(ageInMonths && { ageInMonths }),
@@ -181,7 +183,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
  * @param missing the keys of missing snapshots that the rules would keep
  */
 function reportFindings(
-  { newest, lineage, breaks, ended, ofStrangers }: RunEvaluation,
+  { newest, lineage, breaks, ended, newPeriods, ofStrangers }: RunEvaluation,
   missing: readonly string[],
   assessed: readonly AssessedBackup[],
 ): Omit<RetentionPlan, 'keep' | 'delete'> {
@@ -204,7 +206,8 @@ function reportFindings(
       breaks,
       withLostData: [...new Set(breaks.flatMap(({ withData }) => withData))],
     }),
-    ...(ended.length > 0 && { beforeEndedLosses: [...endsOfKeeping(ended).keys()] }),
+    ...(ended.length > 0 && { beforeEndedLosses: [...new Set(ended.flatMap(({ withData }) => withData))] }),
+    ...(newPeriods.length > 0 && { newPeriods }),
   };
 }
 
@@ -219,8 +222,8 @@ function evaluateRun(stored: StoredBackups, verified: BackupManifest, policy: Li
   const ordered = orderOwnBackups(history.backups, newest, modified);
   const doubtful = new Set([...failedChecks.keys(), ...damaged]);
   const lineage = findLineage(history, newest, stored);
-  const period = policy.keepLostFor ?? keepLostForAt(lineage.backups, newest);
-  const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), lineage.backups, period);
+  const found = holdingBreaks(history, newest, stored, doubtful);
+  const breaks = keepLosses(found, lineage.backups, past.periods, policy.keepLostFor);
   const strangers = hasLimit(policy) ? backupsOfStrangers(lineage, newest).slice(0, MAX_OTHER_SERVERS).flat() : [];
   return {
     history,
@@ -230,7 +233,7 @@ function evaluateRun(stored: StoredBackups, verified: BackupManifest, policy: Li
     good: ordered.findLast((backup) => canBeLatest(backup) && !doubtful.has(backup.key)),
     breaks: breaks.filter((each) => isOpenAt(each, now)),
     ended: breaks.filter((each) => each.endedAt !== undefined && keepsBackupsAt(each, now)),
-    datingLosses: backupsDatingLosses(breaks, now),
+    newPeriods: unstoredPeriods(breaks, lineage.backups, past.periods),
     ofStrangers: new Set(strangers.map(({ key }) => key)),
   };
 }
@@ -306,8 +309,7 @@ interface RunEvaluation {
   readonly breaks: readonly Break[];
   /** The breaks that have ended, and whose period has not. */
   readonly ended: readonly Break[];
-  /** See {@link backupsDatingLosses}. */
-  readonly datingLosses: ReadonlySet<string>;
+  readonly newPeriods: readonly LossPeriod[];
   /** The keys of backups that are kept because the verified backup may come from a clone of their servers. */
   readonly ofStrangers: ReadonlySet<string>;
 }
@@ -317,15 +319,18 @@ function addSafeguards(
   assessed: readonly AssessedBackup[],
   evaluation: RunEvaluation,
   stored: StoredBackups,
-  policy: RetentionPolicy,
+  policy: RetentionPolicy & { readonly now: Date },
 ): AssessedBackup[] {
-  const { history, newest, lineage, older, good, breaks, ended, datingLosses, ofStrangers } = evaluation;
+  const { history, newest, lineage, older, good, breaks, newPeriods, ofStrangers } = evaluation;
   const run = { ...stored, accepted: lineage.accepted };
   const ofOtherServers = lastOfOtherServers(older, newest, run);
   const hasNewServers = isFirstOfNewServers(older, newest, run);
   const unwanted = keysWithoutReason(assessed);
   const withData = new Set(breaks.flatMap((each) => each.withData));
-  const ends = new Map([...endsOfKeeping(ended)].map(([key, until]) => [key, ` ${formatTime(until)}`]));
+  const periods = [...(history.periods ?? []), ...newPeriods].filter(({ key }) => !withData.has(key));
+  const evidence = new Set(breaks.filter(isAlarm).map((each) => each.evidence));
+  // The manifest of a vanished backup stays, because deleting it would also delete the mark of the break.
+  for (const { isGone, lastGood } of breaks) if (isGone === true) evidence.add(manifestKey(lastGood));
   const againstClones: KeepRule[] = [
     ['OtherServer', (key) => ofOtherServers.has(key)],
     ['OtherMembers', (key) => ofStrangers.has(key)],
@@ -335,10 +340,8 @@ function addSafeguards(
     ['Held', () => breaks[0]?.keepsAll === true],
     ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
-    ['BeforeLoss', (key) => ends.get(key) ?? false],
-    ['ShowsLoss', (key) => datingLosses.has(key) || [...breaks, ...ended].some(({ evidence }) => evidence === key)],
-    // The manifest of a vanished backup stays, because deleting it would also delete the mark of the break.
-    ['ShowsLoss', (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key)],
+    ruleOfPeriods(periods, lineage, policy.now),
+    ['ShowsLoss', (key) => evidence.has(key)],
     ...(policy.chosen === undefined ? againstClones : rulesOfChoice(history, lineage)),
     ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),
   ]);

@@ -18,7 +18,7 @@ import {
   timeOfRestore,
 } from './history.ts';
 import { findPredecessors } from './identity-breaks.ts';
-import { isAlarm, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
+import { isAlarm, isOpenAt, keepLosses } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
 import { type CallerContext, findLineage, type Lineage, sinceTakeOver } from './lineage.ts';
 import { advisedBackup, type OfferedBackup } from './losses.ts';
@@ -82,9 +82,7 @@ export function evaluateLatest(history: History, query: LatestQuery): LatestVerd
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
   const lineage = findLineage({ ...history, backups }, latest, chosen);
   const found = findBreaks(past, withoutLegacyCounts(latest), chosen);
-  const breaks = keepLosses(found, lineage.backups, keepLostForAt(lineage.backups, latest)).filter((each) =>
-    isOpenAt(each, query.now),
-  );
+  const breaks = keepLosses(found, lineage.backups, history.periods).filter((each) => isOpenAt(each, query.now));
   const against = breaksAgainst(breaks, before === undefined ? lineage : findLineage(history, latest, chosen), latest);
   const restores = restoresAgainst(history, latest, query);
   const doubts = [

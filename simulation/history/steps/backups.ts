@@ -18,6 +18,7 @@ export const retention: Arbitrary<Retention> = oneOf(
   { maxCount: 1, minAgeDays: 2 },
   { maxCount: 1, keepLostForDays: 2 },
   { maxCount: 3, keepLostForDays: 30 },
+  { maxCount: 1, keepLostForDays: 90 },
 );
 
 /** Time, and the backups that come with it. */

@@ -7,6 +7,7 @@ import type { PlannedDeletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { storeAcceptance } from '../repository/acceptances.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
+import { removeEndedPeriods, storePeriods } from '../repository/periods.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { LONGEST_RUN_MS } from '../repository/unusable.ts';
@@ -58,6 +59,7 @@ export async function applyPlan(
     }
   });
   await removeOldRecords(repository, checked, gone, signal);
+  if (gone.size > 0) await removeEndedPeriods(repository, catalogue, catalogue.lastModified, signal);
   throwFirst(
     plan.delete.flatMap((deletion) => failures.get(deletion) ?? []),
     plan.delete.length,
@@ -172,11 +174,16 @@ export function isOnlyProtected({ code, cause }: Failure): boolean {
 }
 
 /**
- * Stores the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go by these
- * objects, so this precedes any deletion.
+ * Stores the periods, the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go by
+ * these objects, so this precedes any deletion.
  */
 async function storeFindings(repository: Repository, checked: CheckedPlan, signal: AbortSignal): Promise<void> {
   const { plan, catalogue, released, recounted } = checked;
+  const periods = plan.newPeriods?.filter(({ key }) => catalogue.modified.has(key)) ?? [];
+  // Until a period is stored, only the backups show it, so none may be deleted.
+  await storePeriods(repository, periods, signal).catch((error: unknown) => {
+    if (plan.delete.length > 0 || asFailure(error).code !== 'store-forbidden') throw error;
+  });
   for (const key of plan.withLostData ?? []) {
     const mark = { key, kind: 'keep' } as const;
     if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;

@@ -4,11 +4,11 @@
  */
 import type * as z from 'zod';
 import { about, nameOf } from '../../archive/backup-names.ts';
-import { acceptedBackup, endedKey, manifestKey, restoreTime } from '../../archive/keys.ts';
+import { acceptedBackup, endedKey, manifestKey, parsePeriodKey, restoreTime } from '../../archive/keys.ts';
 import { type BackupManifest, manifestSchema } from '../../archive/manifest.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
-import { byKey } from '../../base/paths.ts';
+import { byKey, folderOf } from '../../base/paths.ts';
 import type { Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { addRestoresOfMarks, type Marks, replacedSchema } from '../../history/earlier-releases.ts';
@@ -16,6 +16,7 @@ import {
   type Acceptance,
   type BreakMark,
   type History,
+  type LossPeriod,
   type PartialRestore,
   type Past,
   type Restore,
@@ -26,6 +27,8 @@ import {
   endedSchema,
   keepSchema,
   partialSchema,
+  periodBelow,
+  periodSchema,
   restoreFromRecords,
   startedSchema,
   type StoredRecord,
@@ -68,7 +71,7 @@ export interface Catalogue extends History {
   readonly archived: readonly ObjectInfo[];
   /** Everything that is named like a backup and is not in `backups`, sorted by key, oldest first. */
   readonly unusable: readonly Unusable[];
-  /** The keys of the records of acceptances and restores, including restores that have changed nothing. */
+  /** The keys of the records of acceptances, periods and restores, including restores that have changed nothing. */
   readonly records: readonly string[];
   /** The keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
@@ -280,7 +283,9 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
   const earlier: Marks[] = [];
   const marks: BreakMark[] = [];
   const partialRestores: PartialRestore[] = [];
+  const periods: LossPeriod[] = [];
   await forEachConcurrently(listing.records, async ({ key }) => {
+    periods.push(...(await readPeriod(key, read)));
     partialRestores.push(...(await readPartialRestore(key, read)));
     recorded.push(...(await readRestore(key, read)));
     acceptances.push(...(await readAcceptance(key, read)));
@@ -294,7 +299,7 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
   const restores = addRestoresOfMarks(recorded, earlier).sort(
     (a, b) => timeOfRestore(a) - timeOfRestore(b) || (a.record < b.record ? -1 : 1),
   );
-  return { restores, partialRestores, acceptances: acceptances.sort(byKey), marks: marks.sort(byKey) };
+  return { restores, partialRestores, acceptances: acceptances.sort(byKey), marks: marks.sort(byKey), periods };
 }
 
 async function readRestore(key: string, read: Read): Promise<Restore[]> {
@@ -315,6 +320,14 @@ async function readAcceptance(record: string, read: Read): Promise<Acceptance[]>
   const key = acceptedBackup(record);
   const content = key === undefined ? undefined : (await read(record, acceptedSchema))?.content;
   return key === undefined || content === undefined ? [] : [{ key, origin: content.origin }];
+}
+
+/** Reads the period in a record, if it is such a record. Its name alone keeps the backup. */
+async function readPeriod(record: string, read: Read): Promise<LossPeriod[]> {
+  const named = parsePeriodKey(record);
+  if (named === undefined) return [];
+  const content = (await read(record, periodSchema))?.content;
+  return [content ? periodBelow(folderOf(record), { ...named, ...content }) : named];
 }
 
 async function readRestoreMarks(key: string, { objects }: Listing, read: Read): Promise<Marks> {

@@ -12,7 +12,7 @@ export interface Listing {
   readonly manifests: readonly ObjectInfo[];
   /** The keys of the sidecars. */
   readonly sidecars: ReadonlySet<string>;
-  /** The records of restores and acceptances. */
+  /** The records of restores, acceptances and periods. */
   readonly records: readonly ObjectInfo[];
   /** The manifest indexes, oldest first. */
   readonly indexes: readonly ObjectInfo[];
@@ -90,7 +90,7 @@ export async function* objectsBelow(
 function inOwnCase(key: string): string {
   const folder = folderOf(key);
   const name = key.slice(folder.length).toLowerCase();
-  const own = folder + name.replace(/(?<=^|^restore-|^accepted-)\d+t[\d.]+z/, (stamp) => stamp.toUpperCase());
+  const own = folder + name.replace(/(?<=^|-)\d+t[\d.]+z/g, (stamp) => stamp.toUpperCase());
   if (own === key) return key;
   const number = indexNumber(own, folder) ?? pruneRecordNumber(own, folder);
   return number !== undefined || isProbeKey(own, folder) || isOfHistory(own, folder) ? own : key;

@@ -1,9 +1,9 @@
 /** Short histories for tests, with one backup a day. A backup is written as its list of engines, such as `a:9 b:90`. */
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
-import type { BreakMark, Past } from '../history.ts';
+import type { BreakMark, LossPeriod, Past } from '../history.ts';
 import { type RetentionPlan } from '../retention.ts';
-import { type MarkedBackup, marksAfter, planWithMarks, type RestoreMark } from './past.ts';
+import { type MarkedBackup, marksAfter, periodsAfter, planWithMarks, type RestoreMark } from './past.ts';
 
 /** The length of a day. */
 export const DAY_MS = 24 * 3_600_000;
@@ -43,6 +43,7 @@ export function run(
 ): { kept: number[]; held: RetentionPlan['held']; keptLosses?: RetentionPlan['keptLosses'] } {
   let manifests: BackupManifest[] = [];
   let marks: BreakMark[] = [];
+  let periods: LossPeriod[] = [];
   let last: RetentionPlan | undefined;
   for (const [day, each] of days.entries()) {
     const started = new Date(day * DAY_MS);
@@ -61,6 +62,7 @@ export function run(
       withoutObject: [],
       addresses,
       marks,
+      periods,
       partialRestores,
       damaged: new Set(damaged),
       accepted: accepted === undefined ? '' : dayKey(accepted),
@@ -68,6 +70,7 @@ export function run(
     const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY_MS }, started);
     manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
     last = plan;
+    periods = periodsAfter(plan, periods);
     marks = marksAfter(plan, marks);
   }
   return { kept: manifests.map(({ raft }) => raft.index), held: last?.held, keptLosses: last?.keptLosses };

@@ -1,7 +1,15 @@
 /** Builds histories and retention plans for tests, from backups that carry the marks of their restores. */
 import type { ListedBackup } from '../backup.ts';
 import { addRestoresOfMarks, type Replaced } from '../earlier-releases.ts';
-import { type BreakMark, EMPTY_PAST, type History, type Past, timeOfRestore, toStoredBreak } from '../history.ts';
+import {
+  type BreakMark,
+  EMPTY_PAST,
+  type History,
+  type LossPeriod,
+  type Past,
+  timeOfRestore,
+  toStoredBreak,
+} from '../history.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from '../retention.ts';
 
 /** The mark by which 0.2.0 records a restore. */
@@ -27,12 +35,12 @@ export type GivenBackups = Omit<StoredBackups, 'past' | 'manifests'> &
 
 /** Plans retention for backups that carry their marks. */
 export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
-  const { manifests, modified, restores = [], acceptances = [], marks = [] } = given;
+  const { manifests, modified, restores = [], acceptances = [], marks = [], partialRestores, periods } = given;
   const stored = manifests.map((each) => ({ ...each, stored: modified?.get(each.key) }));
   return planRetention(
     {
       ...given,
-      past: historyWithMarks(stored, { restores, partialRestores: given.partialRestores, acceptances, marks }),
+      past: historyWithMarks(stored, { restores, partialRestores, acceptances, marks, periods }),
     },
     policy,
     now,
@@ -53,4 +61,9 @@ export function marksAfter(
       breaks: breaks.filter(({ withData }) => withData.includes(key)).map(toStoredBreak),
     })),
   ];
+}
+
+/** Returns the periods that a store has after a plan was carried out. */
+export function periodsAfter({ newPeriods = [] }: RetentionPlan, before: readonly LossPeriod[]): LossPeriod[] {
+  return [...before, ...newPeriods];
 }

@@ -2,7 +2,7 @@ import { text } from 'node:stream/consumers';
 import { commandForUser } from '../../advice/actions.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
-import { parseDuration } from '../../base/units.ts';
+import { parseTimeout } from '../../base/units.ts';
 import { words } from '../../base/words.ts';
 import type { KubeConnection, KubeCredentials } from '../../kube/connection.ts';
 import { HttpClient, type HttpRequest, type HttpResponse } from '../../kube/http.ts';
@@ -34,7 +34,7 @@ export class ProxyConnection implements KubeConnection {
     this.#target = target;
     this.#stop = stop;
     const timeout = flagValue(target.pinned, 'request-timeout')?.replace(/^\d+$/, '$&s');
-    this.#timeout = timeout === undefined ? undefined : parseDuration(timeout, '--request-timeout');
+    this.#timeout = timeout === undefined ? undefined : parseTimeout(timeout, '--request-timeout');
   }
 
   /** Returns no credentials: kubectl adds them. */

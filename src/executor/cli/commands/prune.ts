@@ -93,7 +93,7 @@ function resultOf(input: CommandInput, plan: PruneResult, { prefix, url }: Repos
 }
 
 function dataOf({ options }: CommandInput, plan: PruneResult): CommandResult['data'] {
-  return { dryRun: options.dryRun === true, ...plan };
+  return { dryRun: options.dryRun === true, ...plan, newPeriods: undefined };
 }
 
 function linesOf({ options, isTerminal }: CommandInput, plan: PruneResult): Words[] {

@@ -4,7 +4,7 @@ import type { Settings } from '../../../api/settings.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
-import { parseDuration } from '../../../base/units.ts';
+import { parseTimeout } from '../../../base/units.ts';
 import { flag, joinWords, sentences, words } from '../../../base/words.ts';
 import { PARTIAL_FLAGS, partialSelectionOf } from '../../../recovery/common/partial-flags.ts';
 import { namespaceIn } from '../../../recovery/common/paths.ts';
@@ -220,9 +220,9 @@ async function replace(
  */
 function timeoutOf(wait: string | boolean | undefined): RestoreInput['timeoutFor'] {
   if (typeof wait !== 'string')
-    return (bytes) => parseDuration(DEFAULT_WAIT, '--wait') + allowedDataMs(bytes, 'restore');
+    return (bytes) => parseTimeout(DEFAULT_WAIT, '--wait') + allowedDataMs(bytes, 'restore');
   try {
-    const givenMs = parseDuration(wait, '--wait');
+    const givenMs = parseTimeout(wait, '--wait');
     return () => givenMs;
   } catch (error) {
     const failure = asFailure(error);

@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { type Past, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup, newestBackup } from '../../../history/latest.ts';
+import { periodBelow } from '../../../history/records.ts';
 import type { RetentionPolicy } from '../../../history/retention.ts';
 import { wantedInCopy } from '../../../history/retention-copy.ts';
 import { type Catalogue, endOfAges } from '../../repository/catalogue.ts';
@@ -57,6 +58,7 @@ export function pastOfBoth({ from, to, prefix }: CopyPlanning): Past {
     ],
     acceptances: [...moved(from.acceptances), ...to.acceptances],
     marks: [...moved(from.marks.filter(({ isOrphan }) => isOrphan !== true)), ...to.marks],
+    periods: [...(from.periods ?? []).map((each) => periodBelow(prefix, each)), ...(to.periods ?? [])],
   };
 }
 

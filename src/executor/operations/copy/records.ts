@@ -4,9 +4,10 @@ import { acceptedKey, endedKey, startedKey } from '../../../archive/keys.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { isAfter, type Restore, startOfBackup, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup } from '../../../history/latest.ts';
-import type { Ended } from '../../../history/records.ts';
+import { type Ended, periodBelow } from '../../../history/records.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { isDamage } from '../../repository/object-faults.ts';
+import { recordOfPeriod } from '../../repository/periods.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { ignoreRefusal } from '../../repository/small-objects.ts';
@@ -56,9 +57,9 @@ function missingKinds({ destination, from, to }: Ends, { key }: ListedBackup): (
 }
 
 /**
- * Gives the destination the restores and acceptances that the source knows, before any backup: a run that is
- * interrupted must not leave a backup without the restore that has discarded it. Restores that only marks show become
- * records there.
+ * Gives the destination the restores, acceptances and periods that the source knows, before any backup: a run
+ * that is interrupted must not leave a backup without the restore that has discarded it. Restores that only marks
+ * show become records there.
  * @param wanted the backups that the destination is to have
  * @returns whether it wrote anything
  */
@@ -69,6 +70,7 @@ export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): 
   const texts = new Map<string, string | undefined>([...startsToCopy(ends, oldest), ...partialsToCopy(ends, oldest)]);
   for (const { key, origin } of from.acceptances)
     texts.set(acceptedKey(keyBelow(prefix, key)), JSON.stringify({ origin }));
+  for (const [key, text] of periodsToCopy(ends, wanted)) texts.set(key, text);
   const present = new Set(to.records);
   const endings = new Set([...present, ...texts.keys()].map(endedKey));
   for (const record of from.records.filter((key) => key.endsWith('.ended'))) {
@@ -130,6 +132,15 @@ function partialsToCopy({ destination, from: { partialRestores = [] } }: Ends, o
       const copy = { restored, sha256, time, servers, raftAddress, engines, copied: true };
       return [keyBelow(destination.prefix, record), JSON.stringify(copy)];
     });
+}
+
+function periodsToCopy(
+  { destination: { prefix }, from, to }: Ends,
+  wanted: readonly ListedBackup[],
+): [string, string][] {
+  const keys = new Set([...to.modified.keys(), ...wanted.map(({ key }) => keyBelow(prefix, key))]);
+  const periods = (from.periods ?? []).map((period) => periodBelow(prefix, period));
+  return periods.filter(({ key }) => keys.has(key)).map(recordOfPeriod);
 }
 
 function keyIn(prefix: string, restore: Restore): string {
