@@ -42,9 +42,9 @@ RET-7: With keepLostFor, a loss within an engine needs no acceptance and does no
 RET-8: The age 60m is minutes, with a warning, and as maxAge deletes nothing beside a backup of ten times that age.
 RET-9: The last backup with an auth method or a namespace that is gone stays for 30 days, without an alarm.
 RET-10: prune deletes a named backup after a question, never the newest or a pinned one, and monitoring reports no loss for it.
-RET-11: A secrets engine or private key that is gone raises an alarm, even if another was created, and its last backup stays for at least 30 days unless the loss is accepted.
+RET-11: A secrets engine, or a private key of transit, PKI or SSH, that is gone raises an alarm, even if another was created, and its last backup stays for at least 30 days unless the loss is accepted.
 RET-12: No setting of a later run, and no missing setting, shortens the time for which a backup stays after a loss.
-HISTORY-1: What the server removes by itself opens no break, and neither does an engine or namespace that never had user data.
+HISTORY-1: What the server removes by itself raises no alarm, and neither does an engine or namespace that never had user data.
 HISTORY-2: An offer to accept lists each loss that was noticed, and after a recovery or restore the break ends or the command that ends it is printed.
 HISTORY-3: Where a person has to choose a backup, each candidate has a command that works as it is printed. A dry run prints dry runs.
 HISTORY-4: A clone with other servers is not latest for production and deletes none of its backups, even if it has grown, and a drill with --test opens no break.

@@ -1,10 +1,12 @@
 /** On real servers: which changes raise an alarm, what its offer lists, and that the printed commands end it. */
 import { readdir } from 'node:fs/promises';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { VERSIONS } from '../../emulators/versions.ts';
 import type { LossList } from '../../src/api/losses.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { shortId } from '../../src/archive/short-id.ts';
 import { sleep } from '../../src/base/time.ts';
+import { isOlder } from '../../src/base/version.ts';
 import { ExecutorContainer } from '../sandbox/executor-container.ts';
 import { OwnServer, type OwnServerOptions } from '../sandbox/own-servers.ts';
 import { Folder } from '../servers/folder.ts';
@@ -166,7 +168,7 @@ test.each([
   ],
   [
     'namespace',
-    `bao namespace create rules; echo 'path "a" { policy = "deny" }' | bao policy write -namespace=rules own -`,
+    'bao namespace create rules',
     'bao namespace delete rules; while bao namespace lookup rules; do sleep 0.2; done',
   ],
 ])('RET-9: the last backup with a lost %s stays for 30 days, without an alarm', async (what, before, change) => {
@@ -197,6 +199,22 @@ test('RET-12: neither the setting of prune nor that of one backup releases the l
   expect(await server.execute('prune', '--max-count=1', '--keep-lost-for=999999999d', ...storeOf('dated'))).toEqual({
     exitCode: 2,
     output: expect.stringContaining('--keep-lost-for: "999999999d" is too long: write at most 106751d'),
+  });
+});
+
+test('RET-11: a lost mapping of an external key raises an alarm, where the server has external keys', async () => {
+  const config = 'sys/external-keys/configs/hsm';
+  const keys = repeat(2, `bao write ${config}/keys/k$n name=k$n verify=false`);
+  const create = `bao write ${config} plugin=transit verify=false; ${keys}`;
+  if (isOlder(VERSIONS.openbao, '2.7.0')) return expect(server.shell(create)).rejects.toThrow('unsupported path');
+  await server.shell(create);
+  const good = await backUp(server, 'external');
+  await server.shell(`bao delete ${config}/keys/k1; bao write ${config}/keys/k3 name=k3 verify=false`);
+  expect(await backUp(server, 'external', '--max-count=1')).toMatchObject({
+    held: {
+      losses: [{ what: expect.stringContaining('1 of the 2 keys of the list of external keys'), backup: good.id }],
+    },
+    inventory: { oldest: good.key },
   });
 });
 

@@ -1,8 +1,8 @@
 import { buffer, text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { manifestKey, objectKey } from '../../src/archive/keys.ts';
-import { parseManifest } from '../../src/archive/manifest.ts';
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
+import { parseManifest } from '../../src/executor/repository/manifest-io.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';

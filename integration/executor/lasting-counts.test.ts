@@ -1,12 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { ArchiveVerifier } from '../../src/archive/archive.ts';
-import {
-  type EngineCounts,
-  parseLastingList,
-  parseSeparateList,
-  type SeparateCounts,
-} from '../../src/archive/engine-list.ts';
+import { type EngineCounts, readList } from '../../src/archive/engine-list.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
 import { type MountCategory, needsPlugin } from '../../src/model/mount-types.ts';
 import { transitSealAt } from '../sandbox/executor-container.ts';
@@ -19,28 +14,25 @@ type Write = readonly [path: string, body: object];
 
 /** The counts of a manifest for the present state of a server. */
 interface Counts {
-  /** The released total. */
+  /** All entries, also those that expire. */
   readonly stored: number;
   readonly lasting: { readonly entries: number; readonly mounts: number };
   /** By their paths. */
   readonly engines: Readonly<Record<string, EngineCounts | undefined>>;
-  readonly separate: Readonly<Record<string, SeparateCounts | undefined>>;
 }
 
 async function countsOf(server: OpenBaoServer): Promise<Counts> {
   const verifier = new ArchiveVerifier();
   await verifier.write((await server.request('GET', 'sys/storage/raft/snapshot')).body);
-  const { contents } = describeArchive(await verifier.end(), 'any');
-  const listed = parseLastingList(contents);
-  if (contents?.lasting === undefined || listed === undefined) throw new Error('the snapshot has no lasting counts');
+  const archive = await verifier.end();
+  const { contents } = describeArchive(archive, 'any');
+  if (contents === undefined) throw new Error('the snapshot has no counts');
+  const listed = readList(contents).engines;
   const mounts = Object.entries((await server.read('sys/mounts')) as Record<string, { uuid: string }>);
-  const byPath = <T>(counts: ReadonlyMap<string, T> | undefined) =>
-    Object.fromEntries(mounts.map(([path, { uuid }]) => [path.slice(0, -1), counts?.get(uuid.slice(0, 8))]));
   return {
-    stored: contents.entries,
-    lasting: { entries: contents.lasting.entries, mounts: contents.lasting.mounts },
-    engines: byPath(listed),
-    separate: byPath(parseSeparateList(contents.separate)),
+    stored: archive.contents?.entries ?? 0,
+    lasting: { entries: contents.entries, mounts: contents.engines },
+    engines: Object.fromEntries(mounts.map(([path, { uuid }]) => [path.slice(0, -1), listed.get(uuid.slice(0, 8))])),
   };
 }
 
@@ -92,8 +84,8 @@ describe.each([
     expect(after.lasting).toEqual(before.lasting);
     expect(after.engines).toMatchObject({
       'empty-kv-v2': { kind: 'kv2', entries: 0 },
-      'empty-pki': { kind: 'pki', entries: 0 },
-      'empty-transit': { kind: 'transit', entries: 0 },
+      'empty-pki': undefined,
+      'empty-transit': undefined,
     });
   });
 
@@ -120,16 +112,16 @@ describe.each([
     await until('KV 2 is ready', () => create(server(), 'kv-v2/data/a', { data: { version: 1 } }));
     await server().write('kv-v2/data/a', { data: { version: 2 } });
 
-    const { engines, separate } = await countsOf(server());
-    expect(separate).toMatchObject({ transit: { keys: 3 }, pki: { keys: 1 }, ssh: { keys: 1 }, kv: undefined });
-    const plain = (entries: number): EngineCounts => ({ entries, secrets: 0, versions: 0 });
+    const { engines } = await countsOf(server());
+    const plain = (entries: number): EngineCounts => ({ entries, secrets: 0, versions: 0, keys: 0 });
+    const withKeys = (entries: number, keys: number) => ({ ...plain(entries), keys, keyDigests: expect.any(String) });
     expect(engines).toEqual(
       expect.objectContaining({
-        'kv-v2': { kind: 'kv2', entries: 7, secrets: 1, versions: 2 },
-        transit: { kind: 'transit', ...plain(3) },
-        pki: { kind: 'pki', ...plain(6) },
-        ssh: { kind: 'ssh', ...plain(server === vault ? 3 : 4) },
-        identity: { kind: 'identity', ...plain(4) },
+        'kv-v2': { kind: 'kv2', entries: 7, secrets: 1, versions: 2, keys: 0 },
+        transit: { kind: 'transit', ...withKeys(3, 3) },
+        pki: { kind: 'pki', ...withKeys(6, 1) },
+        ssh: { kind: 'ssh', ...withKeys(server === vault ? 3 : 4, 1) },
+        identity: { kind: 'identity', ...plain(4), identities: expect.anything() },
         kv: plain(5),
         ...Object.fromEntries(
           included('secret', ['database', 'kubernetes', 'ldap', 'rabbitmq', 'totp']).map((path) => [path, plain(1)]),
@@ -214,13 +206,12 @@ describe.each([
     });
     expect(await countsOf(server())).toMatchObject({
       lasting: before.lasting,
-      engines: before.engines,
-      separate: { tidied: { keys: 2 } },
+      engines: { ...before.engines, tidied: { ...before.engines.tidied, keys: 2 } },
     });
   });
 
   test('HISTORY-1: entities and groups are counted, and their empty buckets are not', async () => {
-    const count = async () => (await countsOf(server())).separate.identity?.identities?.count ?? 0;
+    const count = async () => (await countsOf(server())).engines.identity?.identities?.count ?? 0;
     const paths = Array.from({ length: 50 }, (_, at) => `identity/${at < 40 ? 'entity' : 'group'}/name/${at}`);
     const before = await count();
     await writeAll(

@@ -5,9 +5,10 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { retentionSettings } from '../../src/api/retention-settings.ts';
-import { parseEngineList } from '../../src/archive/engine-list.ts';
+import { readList } from '../../src/archive/engine-list.ts';
 import { acceptedKey } from '../../src/archive/keys.ts';
-import { type BackupManifest, parseManifest } from '../../src/archive/manifest.ts';
+import type { BackupManifest } from '../../src/archive/manifest.ts';
+import { parseManifest } from '../../src/executor/repository/manifest-io.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { Folder } from '../servers/folder.ts';
@@ -153,11 +154,11 @@ describe('retention', () => {
     for (const prefix of ['', 'team/']) await ask(`${prefix}sys/wrapping/wrap`, { 'x-vault-wrap-ttl': '1h' }, { a: 1 });
 
     const good = await manifestOf(harness, keyOf(await backUp()));
-    expect(good.contents).toMatchObject({ mounts: plain.contents?.mounts, certificates: 1 });
+    expect(good.contents).toMatchObject({ engines: plain.contents?.engines });
     expect(good.seal.rootKeyId).toBe(good.seal.keyId);
     const countsOf = async (path: string): Promise<unknown> => {
       const { uuid } = (await server.read(path)) as { uuid: string };
-      return parseEngineList(good.contents?.engines)?.get(uuid.slice(0, 8));
+      return good.contents && readList(good.contents).engines.get(uuid.slice(0, 8));
     };
     expect(await countsOf('sys/mounts/small')).toMatchObject({ secrets: 2, versions: 3 });
     expect(await countsOf('team/sys/mounts/kv')).toMatchObject({ entries: 1 });
@@ -173,34 +174,17 @@ describe('retention', () => {
     expect(await harness.keys()).toEqual([keyOf(last), `${keyOf(last)}.json`, acceptedKey(keyOf(last)), PRUNE_RECORD]);
   });
 
-  test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {
-    const server = openbao();
-    const harness = await ExecutorHarness.on(server, folder());
+  test('the counts of 0.1.0 are not compared, so its cubbyholes are no loss', async () => {
+    const harness = await ExecutorHarness.on(openbao(), folder());
     const store = await openFor(folder().target(harness.bucket), {});
-    const backUp = async (): Promise<ExecutorReport> =>
-      (await harness.run(['backup', '--max-count=1'])).report as ExecutorReport;
-    const backUpAsBefore = async (cubbyholes: number): Promise<string> => {
+    for (const cubbyholes of [900, 0, 900]) {
       const manifest = await manifestOf(harness, keyOf((await harness.run(['backup'])).report));
-      const { entries = 0, mounts = 0 } = manifest.contents ?? {};
-      const contents = { entries: entries + cubbyholes, mounts: mounts + Math.min(cubbyholes, 1) };
+      const old = { ...manifest, version: 1, contents: { entries: 40 + cubbyholes, mounts: 2 } };
       await store.delete(`${manifest.key}.json`, neverAborted);
-      await store.putNew(`${manifest.key}.json`, Buffer.from(JSON.stringify({ ...manifest, contents })), neverAborted);
-      return manifest.key;
-    };
-    await server.write('sys/mounts/old', { type: 'kv' });
-    await server.write('old/one', { value: 'x' });
-    await backUpAsBefore(900);
-    await backUpAsBefore(0);
-    await backUpAsBefore(900);
-    const upgraded = await backUp();
+      await store.putNew(`${manifest.key}.json`, Buffer.from(JSON.stringify(old)), neverAborted);
+    }
+    const upgraded = (await harness.run(['backup', '--max-count=1'])).report as ExecutorReport;
     expect([upgraded.held, upgraded.inventory?.count]).toEqual([undefined, 1]);
-
-    const good = await backUpAsBefore(0);
-    await server.request('DELETE', 'old/one');
-    await backUpAsBefore(0);
-    expect((await backUp()).held).toMatchObject({ lastGood: good });
-    expect(await harness.keys()).toContain(`${good}.counts`);
-    expect((await backUp()).held).toMatchObject({ lastGood: good });
   });
 
   test('RET-3: deletes no good backup of a cluster that was wiped and filled again, until a person accepts the new data', async () => {

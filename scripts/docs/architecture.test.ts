@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { manifestKey } from '../../src/archive/keys.ts';
-import { parseManifest } from '../../src/archive/manifest.ts';
 import { aManifest } from '../../src/archive/testing/manifest.ts';
 import { runMaintenance } from '../../src/executor/maintenance/maintenance.ts';
 import { previewPlan } from '../../src/executor/maintenance/plan.ts';
 import { startRecord } from '../../src/executor/operations/restore/records.ts';
+import { parseManifest } from '../../src/executor/repository/manifest-io.ts';
 import { addBackup, ago, emptyStore, repositoryIn } from '../../src/executor/testing/backups.ts';
 import { findLineage } from '../../src/history/lineage.ts';
-import { DAY_MS } from '../../src/history/testing/days.ts';
+import { contentsWith, DAY_MS } from '../../src/history/testing/days.ts';
 import { evaluateLatest } from '../../src/history/verdict.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -44,13 +44,7 @@ class WorkedHistory {
   async backUp(engines: string, { isPreRestore = false, accepting = '' } = {}): Promise<void> {
     this.#age -= DAY_MS;
     const ids = engines.split(' ');
-    const totals = { entries: 25 * ids.length, mounts: ids.length };
-    const contents = {
-      entries: totals.entries + 36,
-      mounts: totals.mounts,
-      engines: ids.map((id) => `${id}:25:10:10`).join(' '),
-      lasting: { ...totals, engines: 'k'.repeat(ids.length) },
-    };
+    const contents = contentsWith(ids.map((id) => `${id}:25:10:10`).join(' '));
     const kind = isPreRestore ? 'pre-restore' : 'scheduled';
     const key = await addBackup(this.#store, this.#age, 100 + this.#keys.length, { kind, contents });
     this.#keys.push(key);
@@ -62,7 +56,7 @@ class WorkedHistory {
       now: ago(this.#age),
       signal,
     };
-    const { keep } = await previewPlan({ ...run, catalogue: await run.repository.list(signal) });
+    const { keep } = previewPlan({ ...run, catalogue: await run.repository.list(signal) });
     const { deleted, failure } = await runMaintenance(run);
     expect(failure).toBeUndefined();
     const step = `${kind} ${this.#name(key)}`;

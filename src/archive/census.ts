@@ -1,6 +1,14 @@
 import { STORED } from './engine-storage.ts';
+import { ExternalKeys } from './external-keys.ts';
 import { hasAt } from './key-patterns.ts';
-import { type LastingContents, LastingCounter, type LastingTest, lastingTestOf, UUID_LENGTH } from './lasting.ts';
+import {
+  type LastingContents,
+  LastingCounter,
+  type LastingTest,
+  lastingTestOf,
+  type Listable,
+  UUID_LENGTH,
+} from './lasting.ts';
 
 /** What one secrets engine has stored. */
 export interface EngineContents extends LastingContents {
@@ -32,11 +40,11 @@ export const ID_KINDS = ['authMethods', 'namespaces'] as const;
 /** One of {@link ID_KINDS}. */
 export type IdKind = (typeof ID_KINDS)[number];
 
-/** The UUIDs of the auth methods that have stored anything, and of the namespaces with user data. */
+/** The UUIDs of the auth methods that have stored anything, and of all namespaces. */
 export type StoredIds = Readonly<Record<IdKind, readonly string[]>>;
 
-/** The most auth methods, and namespaces, that are collected. No manifest has room for as many. */
-const MAX_IDS = 10_000;
+/** The most auth methods, and namespaces, that are collected. That bounds the size of a manifest. */
+export const MAX_IDS = 25_000;
 /** The most engines that are listed, which bounds memory. Further engines count in the totals only. */
 const MAX_ENGINES = 50_000;
 
@@ -89,7 +97,6 @@ class EngineCounter {
   get contents(): EngineContents | undefined {
     if (this.#isCubbyhole && !this.#hasOnlyWords) return undefined;
     const counts = { ...this.#counts, ...(!this.#isPki && { certificates: 0 }) };
-    // A manifest has no room for a fourth count beside those of KV version 2.
     const withSecrets = counts.secrets + counts.versions > 0 && {
       lasting: counts.entries - counts.certificates,
     };
@@ -137,6 +144,7 @@ export class Census {
   readonly #tables = new Map<string, MountTable>();
   readonly #lasting = { entries: 0, mounts: 0 };
   readonly #ids = { authMethods: new Set<string>(), namespaces: new Set<string>() };
+  readonly #externalKeys = new ExternalKeys();
   #entries = 0;
   #mounts = 0;
   #sealableNamespaces = 0;
@@ -145,7 +153,6 @@ export class Census {
   #lastSealable: string | undefined;
   /** Prefix of the keys that are counted like the last one. */
   #group: Buffer | undefined;
-  #namespace: string | undefined;
   #engine: EngineCounter | undefined;
   #isData = true;
   #isLasting: LastingTest | undefined;
@@ -170,9 +177,12 @@ export class Census {
 
   /** Auth methods and namespaces so far. */
   get ids(): StoredIds {
-    const { namespace, lasting = 0 } = this.#engine?.contents ?? {};
-    const open = new Set(lasting > 0 && namespace !== undefined ? [namespace] : []);
-    return { authMethods: [...this.#ids.authMethods], namespaces: [...this.#ids.namespaces.union(open)] };
+    return { authMethods: [...this.#ids.authMethods], namespaces: [...this.#ids.namespaces] };
+  }
+
+  /** The mappings of external keys so far, like one engine for each namespace that has any. */
+  get externalKeys(): readonly Listable[] {
+    return this.#externalKeys.engines;
   }
 
   /** Namespaces with a seal of their own. */
@@ -199,9 +209,8 @@ export class Census {
     const at = this.#group?.length ?? 0;
     if (this.#engine) this.#addToEngine(this.#engine, key, at, bytes);
     else this.#addOutsideEngines(key);
-    if (this.#isLasting?.(key, at) !== true) return;
-    this.#lasting.entries += 1;
-    this.#addId('namespaces', this.#namespace);
+    if (this.#isLasting?.(key, at) === true) this.#lasting.entries += 1;
+    this.#externalKeys.add(key, at);
   }
 
   #addOutsideEngines(key: Buffer): void {
@@ -225,9 +234,10 @@ export class Census {
     this.#group = isFolder && area !== 'core' ? Buffer.from(prefix, 'latin1') : undefined;
     this.#isData = !(isFolder && /^sys\/(expire|token)$/.test(`${area}/${name}`));
     this.#isLasting = lastingTestOf({ area, name, isFolder });
-    this.#namespace = namespace;
+    this.#addId('namespaces', namespace);
+    this.#externalKeys.enter(`${area}/${name}`, namespace);
     if (area === 'core') this.#readCore(namespace, name, key.toString('latin1', prefix.length, 512));
-    else if (isFolder) this.#beginMount(area, name);
+    else if (isFolder) this.#beginMount(namespace, area, name);
   }
 
   /**
@@ -243,10 +253,9 @@ export class Census {
     if (isMount && this.#tables.size < MAX_ENGINES) this.#tables.set(rest, name);
   }
 
-  #beginMount(area: string | undefined, id: string): void {
+  #beginMount(namespace: string | undefined, area: string | undefined, id: string): void {
     if (area === 'auth') this.#addId('authMethods', id);
     if (area !== 'logical' || !ENGINE_ID.test(id)) return;
-    const namespace = this.#namespace;
     const sealable = namespace !== undefined && namespace === this.#lastSealable;
     const name = { id, ...(namespace !== undefined && { namespace }), sealable };
     this.#engine = new EngineCounter(name, this.#tables.get(id));
@@ -261,7 +270,6 @@ export class Census {
     this.#mounts += 1;
     this.#lasting.entries += engine.lasting;
     this.#lasting.mounts += Math.sign(engine.lasting);
-    if (engine.lasting > 0) this.#addId('namespaces', engine.namespace);
     if (this.#engines.length < MAX_ENGINES) this.#engines.push(engine);
   }
 }

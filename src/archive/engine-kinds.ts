@@ -1,4 +1,7 @@
-/** The code, name and unit of each kind of engine. Manifests store the codes: never change or reuse one. */
+/**
+ * The code, name and unit of each kind of engine. Manifests store the codes: never change or reuse one. Auth
+ * methods have `a`, and namespaces `n`.
+ */
 const KINDS = {
   kv2: { code: 'k', name: 'KV 2 engine', unit: 'entries' },
   transit: { code: 't', name: 'transit engine', unit: 'keys' },
@@ -6,6 +9,7 @@ const KINDS = {
   ssh: { code: 's', name: 'SSH engine', unit: 'entries' },
   ldap: { code: 'l', name: 'LDAP engine', unit: 'entries' },
   identity: { code: 'i', name: 'identity store', unit: 'entries' },
+  external: { code: 'e', name: 'list of external keys', unit: 'keys' },
 } as const;
 const UNKNOWN = { code: 'x', name: 'secrets engine', unit: 'entries' } as const;
 

@@ -1,112 +1,77 @@
 import { expect, test } from '@jest/globals';
-import type { EngineContents } from './census.ts';
+import { MAX_IDS } from './census.ts';
 import { describeEngine } from './engine-kinds.ts';
-import {
-  formatEngineList,
-  formatLastingList,
-  formatSeparateList,
-  leftOutOfSeparateList,
-  MAX_LISTED_ENGINES,
-  parseLastingList,
-  parseSeparateList,
-} from './engine-list.ts';
-import { describeArchive, parseManifest } from './manifest.ts';
-import { aManifest } from './testing/manifest.ts';
+import { describeUnlisted, listContents, MAX_LISTED_ENGINES, readList } from './engine-list.ts';
+import type { Listable } from './lasting.ts';
 
-const NONE = { secrets: 0, versions: 0 };
+const NONE = { secrets: 0, versions: 0, keys: 0 };
+const ids = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at).padStart(8, '0'));
+const contentsOf = (engines: readonly Listable[], authMethods: string[] = [], namespaces: string[] = []) => ({
+  entries: 0,
+  engines: engines.length,
+  ...listContents(engines, { authMethods, namespaces }),
+});
+const enginesOf = (list: string) => readList({ entries: 0, engines: 0, list }).engines;
 
-function anEngine(id: string, counts: Partial<EngineContents>): EngineContents {
-  return { id, sealable: false, entries: 0, lasting: 0, certificates: 0, ...NONE, ...counts };
-}
-
-test('the lasting list gives each listed engine its kind and count', () => {
-  const engines = [
-    anEngine('empty', { kind: 'kv2', entries: 1 }),
-    anEngine('pki', { kind: 'pki', entries: 109, certificates: 100, lasting: 5 }),
-    anEngine('plain', { entries: 3, lasting: 3 }),
-    anEngine('apps', { kind: 'kv2', entries: 24, lasting: 24, secrets: 10, versions: 10 }),
-    anEngine('transit', { kind: 'transit', entries: 22, lasting: 11 }),
+test('private keys come first, then the size, and of the engines without data only KV 2 is listed', () => {
+  const identities = { count: 2, kilobytes: 1, oidcEntries: 0 };
+  const engines: Listable[] = [
+    { id: 'empty', kind: 'kv2', lasting: 0 },
+    { id: 'unused', kind: 'identity', lasting: 0 },
+    { id: 'pki', kind: 'pki', lasting: 5, keys: 1, keyDigests: '123456' },
+    { id: 'plain', lasting: 3 },
+    { id: 'people', kind: 'identity', lasting: 4, identities },
+    { id: 'apps', kind: 'kv2', lasting: 24, secrets: 10, versions: 9 },
+    { id: 'transit', kind: 'transit', lasting: 11, keys: 11 },
   ];
-  const lasting = { engines: formatLastingList(engines) };
-  expect(lasting.engines).toBe('kt11p5xk0');
-  expect([...(parseLastingList({ engines: formatEngineList(engines), lasting }) ?? [])]).toEqual([
-    ['apps', { kind: 'kv2', entries: 24, secrets: 10, versions: 10 }],
-    ['transit', { kind: 'transit', entries: 11, ...NONE }],
-    ['pki', { kind: 'pki', entries: 5, ...NONE }],
-    ['plain', { entries: 3, ...NONE }],
-    ['empty', { kind: 'kv2', entries: 0, ...NONE }],
-  ]);
+  const contents = contentsOf(engines, ['userpass-and-more'], ['team']);
+  expect(contents.list).toBe(
+    't:transit:11:11 p:pki:5:1:123456 k:apps:24:10:9 i:people:4:2:1:0 x:plain:3 k:empty:0:0:0 a:userpass n:team',
+  );
+  expect(readList(contents)).toEqual({
+    engines: new Map([
+      ['transit', { ...NONE, kind: 'transit', entries: 11, keys: 11 }],
+      ['pki', { ...NONE, kind: 'pki', entries: 5, keys: 1, keyDigests: '123456' }],
+      ['apps', { ...NONE, kind: 'kv2', entries: 24, secrets: 10, versions: 9 }],
+      ['people', { ...NONE, kind: 'identity', entries: 4, identities }],
+      ['plain', { ...NONE, entries: 3 }],
+      ['empty', { ...NONE, kind: 'kv2', entries: 0 }],
+    ]),
+    authMethods: new Set(['userpass']),
+    namespaces: new Set(['team']),
+  });
 });
 
-test('two engines with one short ID do not shift the others', () => {
-  const engines = parseLastingList({ engines: 'a:9 a:8 b:6', lasting: { engines: 'p4s1t3' } });
-  expect([...(engines?.values() ?? [])]).toMatchObject([
-    { kind: 'pki', entries: 4 },
-    { kind: 'transit', entries: 3 },
-  ]);
+test('of two engines with one short ID, the larger is listed', () => {
+  const engines = [4, 9].map((lasting) => ({ id: `12345678-${lasting}`, lasting }));
+  expect(contentsOf(engines).list).toBe('x:12345678:9');
 });
 
 test('an engine with an unknown letter has no kind, and keeps its count', () => {
-  const engine = parseLastingList({ engines: 'a:9', lasting: { engines: 'Z4' } })?.get('a');
-  expect(engine).toEqual({ entries: 4, ...NONE });
+  const engine = enginesOf('Z:a:4:7').get('a');
+  expect(engine).toEqual({ ...NONE, entries: 4 });
   expect(describeEngine(engine?.kind)).toEqual({ name: 'secrets engine', unit: 'entries' });
 });
 
-test('a backup without engines has an empty list, and one of an earlier release has none', () => {
-  expect(parseLastingList({ engines: '', lasting: { engines: '' } })?.size).toBe(0);
-  expect(parseLastingList({ engines: 'a:1' })).toBeUndefined();
-  expect(parseLastingList({ lasting: { engines: '' } })).toBeUndefined();
-  expect(parseLastingList(undefined)).toBeUndefined();
+test('a backup without engines has an empty list', () => {
+  expect([contentsOf([]).list, enginesOf('').size]).toEqual(['', 0]);
 });
 
-test.each(['', 'k', 'kkk', '1kk', 'k k', 'kk-1'])('the lasting list %j of two engines is malformed', (engines) => {
-  expect(parseLastingList({ engines: 'a:2 b:1', lasting: { engines } })).toBeUndefined();
-});
-
-test('malformed lasting counts leave the released ones readable', () => {
-  const contents = { entries: 1, mounts: 1, engines: 'a:1' };
-  const text = JSON.stringify({ ...aManifest(), contents: { ...contents, lasting: { entries: -1 } } });
-  expect(parseManifest(text).contents).toEqual(contents);
-});
-
-test.each<Partial<EngineContents>>([
-  { kind: 'kv2', entries: 99_999_999, lasting: 99_999_999, secrets: 10_000_000, versions: 10_000_000 },
-  { kind: 'transit', entries: 99_999_998, lasting: 49_999_999, keys: 49_999_999 },
-  { kind: 'pki', entries: 99_999_999, lasting: 49_999_999, keys: 1 },
-  { kind: 'identity', entries: 9_999, lasting: 999, identities: { count: 2_839, kilobytes: 99_999, oidcEntries: 999 } },
-])('a manifest with thousands of huge engines of kind $kind stays below 64 KiB', (counts) => {
-  const engines = Array.from({ length: 5_000 }, (_, at) => anEngine(String(at).padStart(8, '0'), counts));
-  const totals = { entries: 10 ** 12, mounts: engines.length };
-  const manifest = aManifest({ key: 'k'.repeat(1_024), origin: 'o'.repeat(317) });
-  const archive = {
-    ...manifest,
-    entries: ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'].map((name) => ({
-      name,
-      bytes: 10 ** 12,
-      sha256: manifest.sha256,
-    })),
-    members: Array.from({ length: 9 }, (_, at) => ({
-      id: String(at).repeat(63),
-      address: `${'a'.repeat(253)}:8201`,
-      voter: true,
-    })),
-    contents: totals,
-    lasting: totals,
-    engines,
-    sealedSums: Buffer.alloc(0),
-  };
-  const text = JSON.stringify({ ...manifest, ...describeArchive(archive, 'static') }, undefined, 2);
-  expect(Buffer.byteLength(text)).toBeLessThan(62 * 1_024);
-  expect(parseLastingList(parseManifest(text).contents)?.size).toBe(MAX_LISTED_ENGINES);
-});
-
-test.each([
-  ['all', 999, 0],
-  ['only the smallest', 49_999_999, 667],
-])('the separate list of transit engines has %s of them, and names those that it leaves out', (_what, keys, count) => {
-  const ids = Array.from({ length: MAX_LISTED_ENGINES }, (_, at) => String(at).padStart(8, '0'));
-  const engines = ids.map((id, at) => anEngine(id, { kind: 'transit', entries: keys * 2 - at, lasting: keys, keys }));
-  const contents = { engines: formatEngineList(engines), separate: formatSeparateList(engines) };
-  expect([...leftOutOfSeparateList(contents)]).toEqual(ids.slice(0, count));
-  expect([...(parseSeparateList(contents.separate) ?? [])]).toEqual(ids.slice(count).map((id) => [id, { keys }]));
+test.each<Omit<Listable, 'id'>>([
+  { kind: 'kv2', lasting: 99_999_999, secrets: 10_000_000, versions: 10_000_000 },
+  { kind: 'transit', lasting: 49_999_999, keys: 49_999_999 },
+  { kind: 'pki', lasting: 49_999_999, keys: 9, keyDigests: '123456'.repeat(9) },
+  { kind: 'identity', lasting: 999, identities: { count: 2_839, kilobytes: 99_999, oidcEntries: 999 } },
+])('a full list with huge engines of kind $kind stays below 700 kB, and says what it lacks', (counts) => {
+  const contents = contentsOf(
+    ids(5_000).map((id) => ({ id, ...counts })),
+    ids(MAX_IDS),
+    ids(MAX_IDS),
+  );
+  expect(contents.list.length).toBeLessThan(700_000);
+  expect(readList(contents).engines.size).toBe(MAX_LISTED_ENGINES);
+  expect(contents.largestUnlisted).toEqual({ entries: counts.lasting, keys: counts.keys ?? 0 });
+  expect(describeUnlisted(contents)).toEqual(
+    expect.arrayContaining(['the smallest engines', 'the auth methods', 'the namespaces']),
+  );
 });

@@ -1,164 +1,158 @@
-import type { EngineContents } from './census.ts';
+/**
+ * The list in a manifest by which retention follows what has an ID: engines with their counts and private keys, auth
+ * methods and namespaces. It is one string, since a folder can have thousands of manifests with thousands of items.
+ */
+import * as z from 'zod';
+import { ID_KINDS, type IdKind, MAX_IDS, type StoredIds } from './census.ts';
 import { codeOfKind, type EngineKind, kindOfCode } from './engine-kinds.ts';
 import type { IdentityCounts } from './identities.ts';
+import { KEY_DIGEST_LENGTH, MAX_KEY_DIGESTS } from './key-digests.ts';
+import type { Listable } from './lasting.ts';
+
+const count = z.int().min(0);
+
+/** The user data of a backup. What the server removes by itself does not count. */
+export const contentsSchema = z.object({
+  /** The entries of secrets engines, own policies, and the roles, users, groups and certificates of auth methods. */
+  entries: count,
+  /** The secrets engines with user data, in all namespaces. */
+  engines: count,
+  /** The items of {@link formatList}. */
+  list: z.string().regex(/^[\w: -]*$/),
+  /** The kinds of which the list may lack some. */
+  unlisted: z.array(z.string()).readonly().optional(),
+  /** The most entries and private keys that an unlisted engine can have. */
+  largestUnlisted: z.object({ entries: count, keys: count }).optional(),
+});
+
+/** See {@link contentsSchema}. */
+export type ManifestContents = z.output<typeof contentsSchema>;
 
 /** What retention compares of one engine. */
 export interface EngineCounts {
-  /** The kind of the engine. Only {@link parseLastingList} sets it, and only where the storage keys show it. */
-  readonly kind?: EngineKind;
-  /** The number of entries, without issued certificates. From {@link parseLastingList}, only what lasts. */
+  /** Absent if the storage keys do not show the kind. */
+  readonly kind?: EngineKind | undefined;
   readonly entries: number;
   readonly secrets: number;
   readonly versions: number;
+  /** The number of private keys. Undefined if the engine may have some that were not counted. */
+  readonly keys: number | undefined;
+  /** Their sorted digests, unless there are too many. */
+  readonly keyDigests?: string | undefined;
+  /** Only for an identity store, if its identities were counted. */
+  readonly identities?: IdentityCounts | undefined;
 }
 
-/** Engines in one manifest. A shorter list counts as complete, also a stored one, so this number must not change. */
+/** The items of a list, by their short IDs. */
+export interface ListedIds extends Readonly<Record<IdKind, ReadonlySet<string>>> {
+  readonly engines: ReadonlyMap<string, EngineCounts>;
+}
+
+/** The most engines in one manifest, which bounds the memory that a history takes. */
 export const MAX_LISTED_ENGINES = 1_500;
 
-/**
- * The bytes of all lists, with which a manifest stays below the 64 KiB that the executor reads. With counts of eight
- * digits, an engine needs up to 37 in the first two lists. {@link formatSeparateList} gets the rest, and then the IDs.
- */
-export const MAX_LIST_BYTES = MAX_LISTED_ENGINES * 37;
-
 const ID_LENGTH = 8;
-const ITEM = /^([\w-]{1,8}):(\d+)(?::(\d+):(\d+))?$/;
-const LEFT_OUT = /^\+(\d+)(?: |$)/;
-const LASTING_ITEM = /([A-Za-z])(\d*)/gy;
+const ID_CODES = { authMethods: 'a', namespaces: 'n' } as const;
+const WITH_KEYS: ReadonlySet<EngineKind | undefined> = new Set(['transit', 'pki', 'ssh', 'external'] as const);
 
 /** The beginning of the UUID of an engine, auth method or namespace, by which manifests and records know it. */
 export const shortEngineId = (uuid: string): string => uuid.slice(0, ID_LENGTH);
 
-type Listable = Pick<EngineContents, 'id' | 'entries' | 'certificates' | 'secrets' | 'versions'>;
-
-/** The largest engines first, each with its entries as they are listed. */
-function listed<Engine extends Listable>(engines: readonly Engine[]): Engine[] {
-  return engines
-    .map((engine) => ({ ...engine, entries: engine.entries - engine.certificates }))
-    .sort((a, b) => b.entries - a.entries)
-    .slice(0, MAX_LISTED_ENGINES);
-}
-
 /**
- * The largest engines as a manifest lists them: `<id>:<entries>`, for KV version 2
- * `<id>:<entries>:<secrets>:<versions>`, separated by spaces. IDs are cut to eight characters. One string takes a
- * quarter of the space of indented JSON.
+ * Formats a list. Items are separated by spaces, and are `<letter of the kind>:<id>`. An engine then has `:<entries>`,
+ * and by its kind `:<secrets>:<versions>`, `:<keys>:<digests>` or `:<identities>:<kilobytes>:<OIDC entries>`.
  */
-export function formatEngineList(engines: readonly Listable[]): string {
-  return listed(engines)
-    .map(({ id, entries, secrets, versions }) =>
-      [shortEngineId(id), entries, ...(secrets + versions > 0 ? [secrets, versions] : [])].join(':'),
-    )
-    .join(' ');
+export function formatList(listed: ListedIds): string {
+  const engines = [...listed.engines].map(([id, engine]) => [codeOfKind(engine.kind), id, ...countsOf(engine)]);
+  const others = ID_KINDS.flatMap((kind) => [...listed[kind]].map((id) => [ID_CODES[kind], id]));
+  return [...engines, ...others].map((item) => item.join(':')).join(' ');
 }
 
-/**
- * What lasts of the engines of {@link formatEngineList}, in the same order and without separators: a letter for the
- * kind, then the count if it differs from that list's. `kt3k0` is a KV engine of version 2, a transit engine with three
- * keys, and an empty KV engine.
- */
-export function formatLastingList(engines: readonly EngineContents[]): string {
-  return listed(engines)
-    .map(({ kind, lasting, entries }) => `${codeOfKind(kind)}${lasting === entries ? '' : lasting}`)
-    .join('');
+function countsOf({ kind, entries, secrets, versions, keys, keyDigests, identities }: EngineCounts): unknown[] {
+  if (kind === 'kv2') return [entries, secrets, versions];
+  if (identities) return [entries, identities.count, identities.kilobytes, identities.oidcEntries];
+  return WITH_KEYS.has(kind) ? [entries, keys, keyDigests].filter((each) => each !== undefined) : [entries];
 }
 
-/** What is counted apart from the entries of an engine, because its loss does not halve them. */
-export interface SeparateCounts {
-  readonly keys?: number;
-  readonly identities?: IdentityCounts;
-}
+const parsed = new WeakMap<ManifestContents, ListedIds>();
 
-/**
- * The {@link SeparateCounts} of those engines of {@link formatEngineList} that have any, separated by spaces:
- * `<id>:<keys>`, or for an identity store `<id>:<count>:<kilobytes>:<oidcEntries>`.
- *
- * If the manifest has no room for all, the list begins with `+<n>` and says nothing about the first n engines. Those
- * are the largest: a small engine is the one that can lose its only key, or have a single login.
- */
-export function formatSeparateList(engines: readonly EngineContents[]): string {
-  const items = listed(engines).map(({ id, keys, identities }) => {
-    const counts = identities ? [identities.count, identities.kilobytes, identities.oidcEntries].join(':') : keys;
-    return counts === undefined ? '' : ` ${shortEngineId(id)}:${counts}`;
+/** Reads the list of a manifest. An engine with an unknown letter has no kind, and keeps its entries. */
+export function readList(contents: ManifestContents): ListedIds {
+  return parsed.getOrInsertComputed(contents, ({ list }) => {
+    const listed = { engines: new Map(), authMethods: new Set<string>(), namespaces: new Set<string>() };
+    for (const [code = '', id, ...counts] of list.split(' ').map((item) => item.split(':'))) {
+      const kind = ID_KINDS.find((each) => ID_CODES[each] === code);
+      if (id === undefined) continue;
+      if (kind === undefined) listed.engines.set(id, parseCounts(kindOfCode(code), counts));
+      else listed[kind].add(id);
+    }
+    return listed;
   });
-  const room = MAX_LIST_BYTES - formatEngineList(engines).length - formatLastingList(engines).length;
-  let bytes = items.join('').length;
-  let leftOut = 0;
-  while (bytes > Math.max(0, room)) bytes -= items[leftOut++]?.length ?? 0;
-  return `${leftOut > 0 ? `+${leftOut}` : ''}${items.slice(leftOut).join('')}`.trimStart();
 }
 
-/** The short IDs of the engines for which {@link formatSeparateList} had no room. Their counts are unknown, not 0. */
-export function leftOutOfSeparateList(
-  contents: { readonly engines?: string | undefined; readonly separate?: string | undefined } | undefined,
-): ReadonlySet<string> {
-  const [, count] = LEFT_OUT.exec(contents?.separate ?? '') ?? [];
-  const items = count === undefined ? [] : parseItems(contents?.engines)?.slice(0, Number(count));
-  return new Set(items?.map(([id]) => id));
-}
-
-/** Reads a list of {@link formatSeparateList}; undefined if there is none, or it is malformed. */
-export function parseSeparateList(list: string | undefined): ReadonlyMap<string, SeparateCounts> | undefined {
-  const items = splitItems(list?.replace(LEFT_OUT, ''))?.map(
-    ([id, [count = 0, kilobytes, oidcEntries = 0]]): Item<SeparateCounts> => [
-      id,
-      kilobytes === undefined ? { keys: count } : { identities: { count, kilobytes, oidcEntries } },
-    ],
-  );
-  return items && byId(items);
-}
-
-/** The engines of a list by their short IDs; undefined if there is no list, or it is malformed. */
-export function parseEngineList(list: string | undefined): ReadonlyMap<string, EngineCounts> | undefined {
-  const items = parseItems(list);
-  return items && byId(items);
+function parseCounts(kind: EngineKind | undefined, counts: readonly string[]): EngineCounts {
+  const [entries = 0, first, second = 0, third = 0] = counts.map((each) => Number(each) || 0);
+  const plain = { kind, entries, secrets: 0, versions: 0, keys: 0 };
+  if (WITH_KEYS.has(kind)) return { ...plain, keys: first, keyDigests: counts[2] };
+  if (first === undefined) return plain;
+  if (kind === 'identity') return { ...plain, identities: { count: first, kilobytes: second, oidcEntries: third } };
+  return kind === 'kv2' ? { ...plain, secrets: first, versions: second } : plain;
 }
 
 /**
- * The engines of {@link parseEngineList} in the same order, each with its kind and with the entries that last: 0
- * without user data. Undefined if a list is absent or malformed.
+ * Builds the list of a snapshot. Engines with private keys come first, and then those with most data. An engine without
+ * data is left out, except that one of KV version 2 gets a place that is left over: that shows that it still exists.
  */
-export function parseLastingList(
-  contents:
-    { readonly engines?: string | undefined; readonly lasting?: { readonly engines: string } | undefined } | undefined,
-): ReadonlyMap<string, EngineCounts> | undefined {
-  const items = parseItems(contents?.engines);
-  const list = contents?.lasting?.engines;
-  if (items === undefined || list === undefined) return undefined;
-  const lasting = [...list.matchAll(LASTING_ITEM)];
-  if (lasting.length !== items.length || lasting.map(([text]) => text).join('') !== list) return undefined;
-  return byId(
-    items.map(([id, counts], at) => {
-      const [, code = '', entries = ''] = lasting[at] ?? [];
-      const kind = kindOfCode(code);
-      return [id, { ...counts, ...(kind && { kind }), ...(entries !== '' && { entries: Number(entries) }) }];
-    }),
-  );
+export function listContents(all: readonly Listable[], ids: StoredIds): Omit<ManifestContents, 'entries' | 'engines'> {
+  const ranked = all
+    .map((engine) => [engine.kind === 'external' ? engine.id : shortEngineId(engine.id), toCounts(engine)] as const)
+    .filter(([, { kind, entries }]) => entries > 0 || kind === 'kv2')
+    .sort(([, a], [, b]) => Math.sign(b.keys) - Math.sign(a.keys) || b.entries - a.entries);
+  const leftOut = ranked.slice(MAX_LISTED_ENGINES).map(([, engine]) => engine);
+  const most = (name: 'entries' | 'keys'): number => leftOut.reduce((top, each) => Math.max(top, each[name]), 0);
+  const unlisted = [
+    ...(leftOut.length > 0 ? ['engines'] : []),
+    ...ID_KINDS.filter((kind) => ids[kind].length >= MAX_IDS),
+  ];
+  const list = formatList({
+    engines: withDigestsThatFit(ranked.slice(0, MAX_LISTED_ENGINES)),
+    authMethods: new Set(ids.authMethods.map(shortEngineId)),
+    namespaces: new Set(ids.namespaces.map(shortEngineId)),
+  });
+  return {
+    list,
+    ...(unlisted.length > 0 && { unlisted }),
+    ...(leftOut.length > 0 && { largestUnlisted: { entries: most('entries'), keys: most('keys') } }),
+  };
 }
 
-type Item<Counts> = readonly [id: string, counts: Counts];
-
-function splitItems(list: string | undefined): Item<number[]>[] | undefined {
-  if (list === undefined) return undefined;
-  const items: Item<number[]>[] = [];
-  for (const item of list.split(' ').filter(Boolean)) {
-    const [, id, ...counts] = ITEM.exec(item) ?? [];
-    if (id === undefined) return undefined;
-    items.push([id, counts.filter(Boolean).map(Number)]);
-  }
-  return items;
+function toCounts(engine: Listable): EngineCounts & { readonly keys: number } {
+  const { kind, lasting, secrets = 0, versions = 0, keys = 0 } = engine;
+  return { ...engine, kind: secrets + versions > 0 ? 'kv2' : kind, entries: lasting, secrets, versions, keys };
 }
 
-function parseItems(list: string | undefined): Item<EngineCounts>[] | undefined {
-  return splitItems(list)?.map(([id, [entries = 0, secrets = 0, versions = 0]]) => [
-    id,
-    { entries, secrets, versions },
-  ]);
-}
-
-function byId<Counts>(items: readonly Item<Counts>[]): ReadonlyMap<string, Counts> {
-  const engines = new Map<string, Counts>();
-  // Of two engines with the same short ID, the larger one is compared.
-  for (const [id, counts] of items) if (!engines.has(id)) engines.set(id, counts);
+/** The engines with the most keys lose their digests first. Of two engines with one short ID, the first counts. */
+function withDigestsThatFit(ranked: readonly (readonly [string, EngineCounts])[]): Map<string, EngineCounts> {
+  const engines = new Map<string, EngineCounts>();
+  for (const [id, engine] of ranked) engines.getOrInsert(id, engine);
+  const lengthOf = ({ keyDigests = '' }: EngineCounts): number => keyDigests.length;
+  let room = MAX_KEY_DIGESTS * KEY_DIGEST_LENGTH;
+  for (const [id, engine] of [...engines].sort(([, a], [, b]) => lengthOf(a) - lengthOf(b)))
+    if ((room -= lengthOf(engine)) < 0) engines.set(id, { ...engine, keyDigests: undefined });
   return engines;
+}
+
+/** Names what a manifest has no room for, and whose loss only counts can show. */
+export function describeUnlisted(contents: ManifestContents): string[] {
+  const { unlisted = [], largestUnlisted } = contents;
+  const counted = readList(contents)
+    .engines.values()
+    .filter(({ keyDigests }) => keyDigests === undefined);
+  const keys = counted.reduce((sum, engine) => sum + (engine.keys ?? 0), 0);
+  return [
+    ...(largestUnlisted?.entries ? ['the smallest engines'] : []),
+    ...(keys > 0 ? [`${keys} private keys`] : []),
+    ...(unlisted.includes('authMethods') ? ['the auth methods'] : []),
+    ...(unlisted.includes('namespaces') ? ['the namespaces'] : []),
+  ];
 }

@@ -14,7 +14,12 @@ const ENGINE_FOLDER = Buffer.from('logical/');
  * @param at where the engine's own part of the name begins
  */
 export function digestOfKeyName(name: Buffer, at: number): string {
-  return hash('sha256', name.subarray(name.lastIndexOf(ENGINE_FOLDER, at)), 'base64url').slice(0, KEY_DIGEST_LENGTH);
+  return digestOfName(name.subarray(name.lastIndexOf(ENGINE_FOLDER, at)));
+}
+
+/** The digest of a name, as a manifest lists it. */
+export function digestOfName(name: Buffer): string {
+  return hash('sha256', name, 'base64url').slice(0, KEY_DIGEST_LENGTH);
 }
 
 /** Counts the digests of `older` that `newer` lacks. Both are sorted. */

@@ -23,6 +23,13 @@ export interface LastingContents {
   readonly identities?: IdentityCounts;
 }
 
+/** What a manifest lists of an engine. */
+export interface Listable extends LastingContents {
+  readonly id: string;
+  readonly secrets?: number;
+  readonly versions?: number;
+}
+
 /**
  * The length of the second UUID, below which KV version 2 stores everything. It is also the index of the slash after
  * that UUID.

@@ -1,12 +1,10 @@
 import * as z from 'zod';
 import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
-import { parseJson } from '../base/json.ts';
 import { LONGEST_DURATION_MS } from '../base/units.ts';
 import type { VerifiedArchive } from './archive.ts';
 import { about } from './backup-names.ts';
-import { formatEngineList, formatLastingList, formatSeparateList, MAX_LIST_BYTES } from './engine-list.ts';
-import { formatIdLists } from './id-lists.ts';
+import { contentsSchema, listContents } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
 import type { StateSummary } from './state.ts';
 
@@ -16,9 +14,12 @@ const count = z.int().min(0);
 const line = z.string().regex(/^\P{Cc}*$/u, 'has control characters');
 const time = z.iso.datetime().transform((text) => new Date(text));
 
-/** Version 1 of the manifest. Fields may be added without a new version: readers ignore what they do not know. */
+/** The version of the manifests that this program writes. */
+export const MANIFEST_VERSION = 2;
+
+/** A manifest. Fields may be added without a new version: readers ignore what they do not know. */
 export const manifestSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(MANIFEST_VERSION),
   /** The object that it describes. */
   key: line.min(1),
   kind: z.enum(BACKUP_KINDS),
@@ -30,50 +31,13 @@ export const manifestSchema = z.object({
     /** The last entry of the Raft log that the snapshot contains. */
     index: count,
     term: count,
-    /** The servers of that log, each as `ID@address`; absent in backups of earlier releases. */
+    /** The servers of that log, each as `ID@address`; absent if they are not known. */
     members: z.array(z.string()).readonly().optional().catch(undefined),
     /** The entry of the Raft log that last changed the members. */
     membersIndex: count.optional().catch(undefined),
   }),
-  /** What OpenBao had stored: absent in backups of earlier releases. */
-  contents: z
-    .object({
-      /**
-       * The number of stored entries, without tokens and leases. Where `engines` is absent, cubbyholes and the tokens
-       * of sealable namespaces are included.
-       */
-      entries: count,
-      /** Secrets engines outside of sealable namespaces. Where `engines` is absent, cubbyholes are included. */
-      mounts: count,
-      /** Entries that are certificates issued by PKI engines. */
-      certificates: count.optional().catch(undefined),
-      /** Counts per secrets engine, as {@link formatEngineList} writes them; absent in backups of earlier releases. */
-      engines: z.string().optional().catch(undefined),
-      /** Only the user data that the server never removes by itself; absent in backups of earlier releases. */
-      lasting: z
-        .object({
-          /**
-           * The entries of secrets engines, policies that are not built in, and the roles, users, groups and
-           * certificates of auth methods.
-           */
-          entries: count,
-          /** Secrets engines with user data, in all namespaces. */
-          mounts: count,
-          /** Kind and count of each engine of `contents.engines`, as {@link formatLastingList} writes them. */
-          engines: z.string(),
-        })
-        .optional()
-        .catch(undefined),
-      /** Private keys and identities, as {@link formatSeparateList} writes them; absent in backups before 0.5.0. */
-      separate: z.string().optional().catch(undefined),
-      /** Keys, auth methods and namespaces, as {@link formatIdLists} writes them; absent in backups before 0.6.0. */
-      ids: z
-        .object({ keys: z.string().optional(), authMethods: z.string().optional(), namespaces: z.string().optional() })
-        .optional()
-        .catch(undefined),
-    })
-    .optional()
-    .catch(undefined),
+  /** Absent if the data was not counted. */
+  contents: contentsSchema.optional().catch(undefined),
   cluster: z.object({
     /** OpenBao's own id of the cluster: a rebuilt cluster has another one under the same name. */
     id: line.min(1),
@@ -89,7 +53,7 @@ export const manifestSchema = z.object({
    * history.
    */
   isTest: z.literal(true).optional().catch(undefined),
-  /** The setting `keepLostFor` of its run. Restores and copies go by that of the newest backup. */
+  /** The setting `keepLostFor` of its run. Only a backup that has it turns an alarm into a period. */
   keepLostSeconds: z
     .number()
     .positive()
@@ -107,9 +71,9 @@ export const manifestSchema = z.object({
     type: z.string(),
     /** The key that signed the checksums; absent if the seal names none. */
     keyId: z.string().optional(),
-    /** The key that encrypts the stored root key; absent if the seal names none, and in backups of earlier releases. */
+    /** The key that encrypts the stored root key; absent if it is not known. */
     rootKeyId: z.string().optional().catch(undefined),
-    /** Of a Shamir seal: digests of its two encrypted keys, which show a rekey; absent in backups before 0.7.0. */
+    /** Of a Shamir seal: digests of its two encrypted keys, which show a rekey. */
     storedKeys: z.object({ root: z.string(), unseal: z.string() }).optional().catch(undefined),
   }),
   started: time,
@@ -130,8 +94,6 @@ export const manifestSchema = z.object({
   provenBy: line,
 });
 
-const versionSchema = z.object({ version: z.int() }).catch({ version: 0 });
-
 /**
  * `provenBy` of a manifest that a later run has written. Its `finished` is only when the store received the snapshot.
  */
@@ -139,26 +101,6 @@ export const ADOPTED = 'reading the stored object';
 
 /** What is known about a backup, stored beside it. `JSON.stringify` gives its text. */
 export type BackupManifest = z.output<typeof manifestSchema>;
-
-/**
- * A manifest from its text.
- * @param name the name of the manifest, for messages
- * @throws {Failure} `not-a-backup` if it is not one, or has an unknown version
- */
-export function parseManifest(text: string, name = 'manifest'): BackupManifest {
-  const value = parseJson(text);
-  const { version } = versionSchema.parse(value);
-  if (version > 1) {
-    throw new Failure('not-a-backup', about(name, `has version ${version}, but this program only knows version 1`), {
-      hint: 'It was written by a newer version of this program. Use that one, or a later one.',
-    });
-  }
-  const { data, error } = manifestSchema.safeParse(value);
-  if (data) return data;
-  const [issue] = error.issues;
-  const problem = issue?.path.length ? `${issue.path.join('.')}: ${issue.message}` : 'it is no JSON object';
-  throw new Failure('not-a-backup', about(name, `is not a backup manifest: ${problem}`));
-}
 
 /** The fields of a manifest that come from its verified archive. */
 export function describeArchive(
@@ -183,22 +125,14 @@ export function describeArchive(
 }
 
 /** The counts and IDs that a manifest has of a snapshot's data; undefined if its format is unknown. */
-export function describeContents({ contents, lasting, engines = [], ids }: StateSummary): BackupManifest['contents'] {
-  if (contents === undefined) return undefined;
-  const all = formatEngineList(engines);
-  const ofLasting = formatLastingList(engines);
-  const separate = formatSeparateList(engines);
-  const room = MAX_LIST_BYTES - all.length - ofLasting.length - separate.length;
-  return {
-    entries: contents.entries,
-    // Stored manifests count no engines in sealable namespaces, and this number is compared with theirs.
-    mounts: contents.mounts - engines.filter(({ sealable }) => sealable).length,
-    certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
-    engines: all,
-    ...(lasting && { lasting: { ...lasting, engines: ofLasting } }),
-    separate,
-    ...(ids && { ids: formatIdLists(engines, ids, room) }),
-  };
+export function describeContents({
+  lasting,
+  engines = [],
+  externalKeys = [],
+  ids,
+}: StateSummary): BackupManifest['contents'] {
+  if (lasting === undefined || ids === undefined) return undefined;
+  return { entries: lasting.entries, engines: lasting.mounts, ...listContents([...engines, ...externalKeys], ids) };
 }
 
 /**

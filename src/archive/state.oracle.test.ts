@@ -48,6 +48,8 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
   const ids = { authMethods: [] as string[], namespaces: new Set<string | undefined>() };
   for (const namespace of [undefined, ...random.list(0, 3, () => uuid(random))]) {
     const base = namespace === undefined ? '' : `namespaces/${namespace}/`;
+    if (namespace !== undefined) data.push(`${base}sys/policy/default`);
+    ids.namespaces.add(namespace);
     const sealable = namespace !== undefined && random.chance();
     if (sealable) data.push(`${base}core/keyring`, `${base}${ROOT_KEY}`);
     sealableNamespaces += Number(sealable);
@@ -57,14 +59,12 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
     const ofMethod = names(random, `${base}auth/${method}/`);
     data.push(...ownPolicies, ...ofMethod);
     ids.authMethods.push(...ofMethod.slice(0, 1).map(() => method));
-    ownPolicies.forEach(() => ids.namespaces.add(namespace));
     const cubbyhole = `${base}logical/${uuid(random)}/Z${random.text('aB3', 23, 23)}/`;
     transient.push(...[cubbyhole, `${base}sys/token/`, `${base}sys/expire/`].flatMap((each) => names(random, each)));
     for (const id of random.list(0, 3, () => uuid(random))) {
       const { keys, counts } = engineKeys(random);
       data.push(...keys.map((key) => `${base}logical/${id}/${key}`));
       if (random.chance()) data.push(`${base}core/mounts/${id}`);
-      ids.namespaces.add(namespace);
       const none = { certificates: 0, secrets: 0, versions: 0 };
       engines.push({
         id,

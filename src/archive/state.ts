@@ -2,6 +2,7 @@ import { digestOf } from '../base/digest.ts';
 import { listsAuditDevices } from './audit-tables.ts';
 import { Census, type EngineContents, type StateContents, type StoredIds } from './census.ts';
 import { hasAt } from './key-patterns.ts';
+import type { Listable } from './lasting.ts';
 import { bytesField, varintAt, varintSize, writeVarint } from './protobuf.ts';
 import { sealKeyId } from './seal.ts';
 
@@ -37,6 +38,8 @@ export interface StateSummary {
   /** Secrets engines that have stored something, in all namespaces, without cubbyholes. */
   readonly engines?: readonly EngineContents[];
   readonly ids?: StoredIds;
+  /** The mappings of external keys, like one engine for each namespace that has any. */
+  readonly externalKeys?: readonly Listable[];
   /** Namespaces with a seal of their own. */
   readonly sealableNamespaces?: number;
   readonly hasStaticRoles?: true;
@@ -83,13 +86,14 @@ export class StateReader {
   get summary(): StateSummary {
     const { contents } = this;
     if (contents === undefined) return {};
-    const { lasting, engines, ids, sealableNamespaces } = this.#census;
+    const { lasting, engines, externalKeys, ids, sealableNamespaces } = this.#census;
     const rootKeyId = this.#rootKeyId;
     const { root, unseal } = this.#digests;
     return {
       contents,
       lasting,
       engines,
+      ...(externalKeys.length > 0 && { externalKeys }),
       ids,
       sealableNamespaces,
       ...(this.#census.hasStaticRoles && { hasStaticRoles: true }),

@@ -2,6 +2,7 @@
 import type { BackupManifest } from '../archive/manifest.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
+import type { Restore } from './history.ts';
 
 /**
  * Returns an address in the form in which it is compared: with a plain scheme, and without a password, a trailing
@@ -23,6 +24,14 @@ export function shareAddress(addresses: readonly string[], other: readonly strin
 /** Whether a backup is known to come from a server that has none of these addresses. */
 export function isFromElsewhere({ source }: BackupManifest, addresses: readonly string[]): boolean {
   return source !== undefined && !shareAddress([source.address], addresses);
+}
+
+/**
+ * Whether a restore that may have been a test was one, because it went to other servers than those of a backup.
+ * @param own further addresses of the backup's servers, since a standby may send the backups
+ */
+export function wasTest({ addresses }: Restore, backup: BackupManifest, own: readonly string[] = []): boolean {
+  return addresses !== undefined && isFromElsewhere(backup, addresses) && !shareAddress(addresses, own);
 }
 
 /** Whether an address means another server on each machine: one on the loopback interface, or a Unix socket. */

@@ -9,10 +9,6 @@ export type ListedBackup = BackupManifest & {
   readonly stored?: Date | undefined;
   /** Whether the store lists the snapshot in an archive tier. A temporary copy of the snapshot may be readable. */
   readonly archived?: boolean | undefined;
-  /**
-   * The counts that an earlier release wrote into the manifest. Set if `contents` was counted again from the snapshot.
-   */
-  readonly legacyContents?: BackupManifest['contents'];
 };
 
 /**

@@ -7,10 +7,10 @@ import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import { folderOf } from '../base/paths.ts';
 import { isAccepted } from './acceptance.ts';
+import { wasTest } from './addresses.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
-import { breakWithEvidence, type ContentLoss, findLosses, isFalseAlarm } from './content-breaks.ts';
+import { breakWithEvidence, type ContentLoss, findLosses } from './content-breaks.ts';
 import { describeLackedEngine } from './describe-engines.ts';
-import { wasTest } from './earlier-releases.ts';
 import { endOfMarked, endOfShown } from './endings.ts';
 import { type Break, type BreakMark, byScope, type History, type StoredBreak } from './history.ts';
 import { describeLackedData, findIdentityBreaks } from './identity-breaks.ts';
@@ -102,8 +102,8 @@ interface Findings {
 }
 
 /**
- * Returns the breaks in a mark that no person has accepted. A mark without content, as earlier releases write it,
- * counts as a loss of unknown data, unless the backups show which loss it meant.
+ * Returns the breaks in a mark that no person has accepted. A mark that cannot be read counts as a loss of unknown
+ * data, unless the backups show which loss it meant.
  */
 function storedBreaks({ key, breaks, isOrphan }: BreakMark, findings: Findings): Break[] {
   const { history, losses, newest } = findings;
@@ -126,7 +126,7 @@ function withoutBackup(stored: Break): Break {
 function breakFromMark(
   lastGood: string,
   good: ListedBackup | undefined,
-  { kind, firstBad: named, keepsAll, engine, isOfLasting, isOfOldVersions }: StoredBreak,
+  { kind, firstBad: named, keepsAll, engine, isOfOldVersions }: StoredBreak,
   newest: ListedBackup,
 ): Break {
   // A copied mark has the key from the first store, whose prefix may sort anywhere, so only the file name is used.
@@ -145,7 +145,6 @@ function breakFromMark(
     keepsAll,
     withData: [lastGood],
     engine,
-    isOfLasting,
     isQuiet: isOfOldVersions,
     isMarked: true,
   };
@@ -161,9 +160,7 @@ function withEnd(stored: Break, findings: Findings): Break[] {
   const [good, ...later] = at < 0 ? [] : compared.slice(at);
   if (good === undefined || later.length === 0) return [];
   if (stored.kind !== 'EntriesLost')
-    return [{ ...stored, endedAt: later.find(({ takeOver }) => takeOver?.clusterId !== undefined)?.backup.key }];
-  const bad = compared.find(({ backup }) => backup.key === stored.firstBad)?.backup;
-  if (isFalseAlarm(stored, good.backup, bad)) return [{ ...stored, endedAt: stored.firstBad ?? later[0]?.backup.key }];
+    return [{ ...stored, endedAt: later.find(({ takeOver }) => takeOver !== undefined)?.backup.key }];
   return [{ ...stored, endedAt: endOfMarked(stored, good.backup, afterFirstBad(stored, later)) }];
 }
 

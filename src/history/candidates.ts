@@ -10,11 +10,12 @@ import { firstNames } from '../base/first-names.ts';
 import { formatTime } from '../base/units.ts';
 import { isFromElsewhere } from './addresses.ts';
 import type { ListedBackup } from './backup.ts';
+import { hasSecrets } from './counts.ts';
 import { type Break, type History, type Restore, restoredKey, timeOfRestore } from './history.ts';
 import { byFinish } from './latest.ts';
 import { advisedBackup, listLosses, oncePerEngine } from './losses.ts';
 import { continues, isOtherLog, sharesNoMember } from './raft-log.ts';
-import { type Doubt, type LatestVerdict, seemsEmpty } from './verdict.ts';
+import { type Doubt, type LatestVerdict } from './verdict.ts';
 
 /** A candidate before it is compared with the others. */
 interface Option {
@@ -58,7 +59,7 @@ export function findCandidates(
 ): Candidate[] {
   const { latest } = verdict;
   const reasons: Reason[] = [
-    { key: latest.key, about: `${IS_LATEST}${seemsEmpty(latest) ? ', and it has no secrets' : ''}` },
+    { key: latest.key, about: `${IS_LATEST}${hasSecrets(latest) === false ? ', and it has no secrets' : ''}` },
     ...verdict.restores.flatMap((restore) => {
       const key = restoredKey(history.backups, restore);
       const { servers = restore.addresses } = restore;
@@ -109,7 +110,7 @@ export function toCandidate(
   };
 }
 
-/** Returns the node IDs of the servers that made a backup, or undefined for a backup of an earlier release. */
+/** Returns the node IDs of the servers that made a backup, if its manifest names them. */
 export function memberNodeIds({ raft: { members } }: ListedBackup): string[] | undefined {
   return members?.map((member) => member.replace(/@[^@]*$/, ''));
 }

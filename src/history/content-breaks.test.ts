@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { formatEngineList } from '../archive/engine-list.ts';
+import { listContents } from '../archive/engine-list.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { findBreaks } from './breaks.ts';
@@ -19,9 +19,8 @@ import {
 import { historyWithMarks, planWithMarks } from './testing/past.ts';
 
 const kv = (secrets: number, versions = secrets): string => `kv:${5 + secrets + versions}:${secrets}:${versions}`;
-const pki = (certificates: number, more = ''): Day => ({
-  contents: contentsWith(`pki:9 ${more}`, certificates),
-});
+/** Issued certificates are not counted. */
+const pki = (more = ''): Day => `pki:9 ${more}`;
 
 const SCRATCH = { cluster: { id: 'scratch', name: '' } };
 
@@ -30,8 +29,6 @@ test.each<[string, Day]>([
   ['was not confirmed', restore('a:9', 0, { proven: false })],
   ['was of a backup from after the loss', restore('a:9', 2)],
   ['was of another cluster', restore('a:9', 0, { clusterId: 'other' })],
-  ['went into new servers', { ...restore('', 0), ...SCRATCH }],
-  ['went into an older clone of the cluster', { ...restore('a:9', 0), raft: { index: 0, term: 1 } }],
   ['went into a recent clone of the cluster', restore('a:9', 0, { addresses: ['elsewhere'] })],
 ])('a restore that %s ends no hold', (_what, day) => {
   const { kept, held } = run(['a:9', '', refilled, day, ...repeatDay(3, refilled)]);
@@ -106,8 +103,12 @@ test.each<[string, Day[], number[]]>([
   ['secrets are deleted while versions grow', [kv(200), ...repeatDay(4, kv(50, 500))], [0, 3, 4]],
   ['an emptied engine is filled with other secrets', ['a:9', '', ...repeatDay(4, 'a:9')], [0, 1, 4, 5]],
   [
-    'the last backup of an earlier release had more engines',
-    [{ contents: { entries: 60, mounts: 2 } }, 'b:4', ...repeatDay(3, 'b:4 c:1')],
+    'a backup that does not list all its engines had more of them',
+    [
+      { contents: { entries: 24, engines: 2, list: '', largestUnlisted: { entries: 20, keys: 0 } } },
+      'b:4',
+      ...repeatDay(3, 'b:4 c:1'),
+    ],
     [0, 1, 3, 4],
   ],
 ])('the last good backup stays and the others rotate when %s', (_what, days, kept) => {
@@ -120,8 +121,7 @@ test.each<[string, Day[], number[]]>([
 });
 
 test.each<[string, Day[]]>([
-  ['beside many certificates', [pki(300, kv(100)), ...repeatDay(3, pki(300))]],
-  ['and certificates are issued afterwards', [pki(0, kv(100)), pki(0), ...repeatDay(3, pki(200))]],
+  ['beside a CA', [pki(kv(100)), ...repeatDay(3, pki())]],
   ['and another engine grows', [kv(100), '', ...repeatDay(3, 'b:900')]],
 ])('RET-3: nothing is deleted when most data is lost %s', (_what, days) => {
   expect(run(days)).toMatchObject({ kept: [...days.keys()], held: { lastGood: dayKey(0) } });
@@ -135,11 +135,10 @@ test('secrets that are deleted over several backups are compared with the larges
 });
 
 test.each<[string, Day[]]>([
-  ['a PKI tidy', [pki(400), pki(0), pki(0)]],
   ['a restore of less data', ['', kv(100), restore(kv(100), 0), '', '']],
   ['a restore of the lost data', ['a:9', '', restore('', 0), refilled]],
   ['a restore into scratch servers', [kv(100), { ...restore('', 0), ...SCRATCH }, kv(100)]],
-  ['a restore by an earlier release', [kv(100), { kind: 'pre-restore', contents: { entries: 241, mounts: 1 } }, '']],
+  ['a backup without counts', [kv(100), { contents: undefined }, kv(100)]],
 ])('%s causes no hold', (_what, days) => {
   expect(run(days).held).toBeUndefined();
 });
@@ -201,17 +200,15 @@ test('a log that went back stays a hold in a copy whose store times have another
 test('with thousands of engines a manifest stays small, and a vanished one is noticed', () => {
   const engines = Array.from({ length: 5_000 }, (_, at) => ({
     id: String(at).padStart(8, '0'),
-    sealable: false,
-    entries: 99_999_999 - at,
+    lasting: 99_999_999 - at,
     secrets: 10_000_000,
     versions: 10_000_000,
-    certificates: 0,
   }));
   const day = (list: typeof engines): Partial<BackupManifest> => ({
-    contents: { entries: 1, mounts: list.length, engines: formatEngineList(list) },
+    contents: { entries: 1, engines: list.length, ...listContents(list, { authMethods: [], namespaces: [] }) },
   });
   expect(JSON.stringify(aManifest(day(engines)), undefined, 2).length).toBeLessThan(60_000);
-  const larger = engines.map((engine, at) => (at < 3_000 ? engine : { ...engine, entries: 10 ** 8 }));
+  const larger = engines.map((engine, at) => (at < 3_000 ? engine : { ...engine, lasting: 10 ** 8 }));
   expect(run([day(engines), day(larger)]).held).toBeUndefined();
   expect(run([day(engines), day(engines.slice(0, -1))]).held?.message).toContain('4999 secrets engines');
 });

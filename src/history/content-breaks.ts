@@ -3,33 +3,25 @@
  * auth method or a namespace. endings.ts decides whether a restore has ended them.
  */
 import { nameOf } from '../archive/backup-names.ts';
-import { ID_KINDS } from '../archive/census.ts';
-import { MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
+import { ID_KINDS, type IdKind } from '../archive/census.ts';
+import { readList } from '../archive/engine-list.ts';
+import { namespaceOfMappings } from '../archive/external-keys.ts';
 import type { ListedBackup } from './backup.ts';
 import {
-  commonBasis,
-  comparableTotals,
+  changeOfTotal,
   type CountChange,
+  type EnginePair,
   hasId,
   hasLostAllEngines,
   keepsShare,
   kindOfId,
   listedEngines,
+  listsAll,
   lostOldVersions,
   REGAINED,
 } from './counts.ts';
 import { describeId, describeLostEngine, engineLossMessage } from './describe-engines.ts';
-import { hasSeparateCounts, listsIds } from './earlier-releases.ts';
-import {
-  changeOfEngine,
-  compareSamples,
-  type EngineSample,
-  fallsBelow,
-  hasVanished,
-  type Measure,
-  MEASURES,
-  takeSample,
-} from './engine-changes.ts';
+import { changeOfEngine, countOf, fallsBelow, hasVanished, type Measure, MEASURES } from './engine-changes.ts';
 import { type Break, newestWithData } from './history.ts';
 import type { BackupInLineage } from './lineage.ts';
 
@@ -61,8 +53,6 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
   let previous: ListedBackup | undefined;
   /** The peak of the total. */
   let largest: ListedBackup | undefined;
-  /** The last backup that lists IDs, which those of earlier releases do not. */
-  let withIds: ListedBackup | undefined;
   for (const [at, step] of compared.entries()) {
     const { backup, takeOver } = step;
     // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
@@ -70,32 +60,34 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
     if (takeOver !== undefined) {
       losses.push(...discardedIds(previous, backup).map((loss) => ({ ...loss, at })));
       previous = takeOver.restored?.cluster.id === backup.cluster.id ? takeOver.restored : undefined;
-      withIds = previous;
       peaks = peaksOf(previous);
       largest = previous && largerOf(undefined, previous);
     }
     const ofTotal = previous ? compareTotals(previous, backup, largest) : [];
     const ofEngines = compareEngines(peaks, previous, backup);
-    const found = [
-      ...ofTotal,
-      ...ofEngines,
-      ...enginesOfLaterRestores(step, ofEngines),
-      ...compareIds(withIds, backup),
-    ];
+    const found = [...ofTotal, ...ofEngines, ...enginesOfLaterRestores(step, ofEngines), ...compareIds(peaks, backup)];
     largest = largerOf(ofTotal.some((loss) => loss.found.keepsAll) ? undefined : largest, backup);
     losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
-    if (listsIds(backup)) withIds = backup;
   }
   return losses;
 }
 
-/** Returns the losses of the auth methods and namespaces that only the older backup lists. */
-function compareIds(older: ListedBackup | undefined, backup: ListedBackup): DetectedLoss[] {
-  return ID_KINDS.flatMap((kind) => {
-    const [had, has] = [older, backup].map((each) => each?.contents?.ids?.[kind]);
-    if (older === undefined || !had || has === undefined || had === has) return [];
-    return [...new Set(had.split(' ')).difference(new Set(has.split(' ')))].map((id) => {
+/** The backups that the next one is compared with. */
+interface Peaks {
+  /** For each count of each engine, the backup in which it was largest. */
+  readonly engines: Map<string, Map<Measure, ListedBackup>>;
+  /** The last backups that list all auth methods, and all namespaces. */
+  readonly ids: Map<IdKind, ListedBackup>;
+}
+
+/** Returns the losses of the auth methods and namespaces that only an older backup lists, and updates `peaks`. */
+function compareIds(peaks: Peaks, backup: ListedBackup): DetectedLoss[] {
+  return ID_KINDS.filter((kind) => listsAll(backup, kind)).flatMap((kind) => {
+    const older = peaks.ids.get(kind);
+    peaks.ids.set(kind, backup);
+    if (older?.contents === undefined || backup.contents === undefined) return [];
+    return [...readList(older.contents)[kind].difference(readList(backup.contents)[kind])].map((id) => {
       const lacks = describeId(kind, id);
       const message = `${lacks} is empty or gone in backup ${nameOf(backup.key)}`;
       const more = { engine: { id, hasVanished: false }, isQuiet: true, lacks, message };
@@ -109,17 +101,19 @@ function compareEnginesOf(older: ListedBackup, backup: ListedBackup): DetectedLo
   return compareEngines(peaksOf(older), older, backup);
 }
 
-/** Returns the peaks of the engines in a history that begins with a backup, or in an empty one. */
-function peaksOf(first: ListedBackup | undefined): Map<string, Map<Measure, EngineSample>> {
-  const peaks = new Map<string, Map<Measure, EngineSample>>();
-  if (first !== undefined) compareEngines(peaks, undefined, first);
+/** Returns the peaks of a history that begins with a backup, or of an empty one. */
+function peaksOf(first: ListedBackup | undefined): Peaks {
+  const peaks: Peaks = { engines: new Map(), ids: new Map() };
+  if (first === undefined) return peaks;
+  compareEngines(peaks, undefined, first);
+  compareIds(peaks, first);
   return peaks;
 }
 
 /** Returns what has an ID and was discarded by a take-over. Its last backup stays, without an alarm. */
 function discardedIds(previous: ListedBackup | undefined, backup: ListedBackup): DetectedLoss[] {
   if (previous === undefined) return [];
-  return [...compareEnginesOf(previous, backup), ...compareIds(previous, backup)]
+  return [...compareEnginesOf(previous, backup), ...compareIds(peaksOf(previous), backup)]
     .filter(({ found, measure }) => measure === 'keys' || !hasId(backup, found.engine?.id ?? ''))
     .map((loss) => ({ ...loss, found: { ...loss.found, endedAt: backup.key } }));
 }
@@ -134,7 +128,7 @@ function enginesOfLaterRestores(
 ): DetectedLoss[] {
   const { laterAttempts = [], time: takenOver = Infinity } = takeOver ?? {};
   const last = restores.findLast(
-    ({ isIntoOwnServers, engines, time = 0 }) => isIntoOwnServers && engines === undefined && time > takenOver,
+    ({ isIntoOwnServers, engines, time }) => isIntoOwnServers && engines === undefined && time > takenOver,
   );
   return [...laterAttempts, ...(last?.restored ? [last.restored] : [])]
     .filter(({ cluster }) => cluster.id === backup.cluster.id)
@@ -145,10 +139,9 @@ function enginesOfLaterRestores(
     );
 }
 
-/** Returns the new peak of the total. It skips backups of earlier releases, so that an upgrade opens no break. */
+/** Returns the new peak of the total. */
 function largerOf(peak: ListedBackup | undefined, backup: ListedBackup): ListedBackup | undefined {
-  const totalOf = (each: ListedBackup | undefined): number => each?.contents?.lasting?.entries ?? 0;
-  return hasSeparateCounts(backup) && totalOf(backup) >= totalOf(peak) ? backup : peak;
+  return backup.contents && backup.contents.entries >= (peak?.contents?.entries ?? 0) ? backup : peak;
 }
 
 type DetectedLoss = Omit<ContentLoss, 'at'>;
@@ -170,7 +163,6 @@ function makeLoss(
     firstBad,
     keepsAll: false,
     withData: [lastGood],
-    ...(commonBasis(good, bad) === 'lasting' && { isOfLasting: true }),
     ...more,
   } as const;
   return { found, good, size: had - left };
@@ -180,28 +172,21 @@ function makeLoss(
  * Compares each count of each engine with its peak, returns the losses, and updates `peaks`. The backup becomes the new
  * peak where its count is at least as large, and also where it shows a loss, so that each loss is found once.
  */
-function compareEngines(
-  peaks: Map<string, Map<Measure, EngineSample>>,
-  previous: ListedBackup | undefined,
-  backup: ListedBackup,
-): DetectedLoss[] {
+function compareEngines({ engines }: Peaks, previous: ListedBackup | undefined, backup: ListedBackup): DetectedLoss[] {
   const listed = listedEngines(backup);
   if (listed === undefined) return [];
-  for (const id of listed.keys()) if (!peaks.has(id)) peaks.set(id, new Map());
-  // A full list leaves out the smallest engines, so an unlisted engine may be as large as the last listed one.
-  const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
-  return [...peaks].flatMap(([id, ofEngine]) => {
-    // One entry holds many identities, so `most` is no limit for them. The entries still show a store that is gone.
-    const measures = most > 0 && !listed.has(id) ? MEASURES.filter((measure) => measure !== 'identities') : MEASURES;
-    const all = measures.flatMap((measure) => {
-      const peak = ofEngine.get(measure);
-      const sample = takeSample(backup, id, measure, (basis) => Math.min(most, peak?.counts?.[basis] ?? 0));
-      if (sample.counts === undefined) return [];
-      const change = compareSamples(peak ?? sample, sample);
-      const isLost = peak !== undefined && fallsBelow(change, LOST, measure);
-      if (isLost || change.left >= change.had) ofEngine.set(measure, sample);
-      return isLost ? engineLoss(peak, previous ?? peak.backup, sample) : [];
+  for (const id of listed.keys()) engines.getOrInsertComputed(id, () => new Map());
+  return [...engines].flatMap(([id, ofEngine]) => {
+    const all = MEASURES.flatMap((measure) => {
+      const pair = { id, older: ofEngine.get(measure) ?? backup, newer: backup };
+      const change = changeOfEngine(pair, measure);
+      if (countOf(listed.get(id), measure) === undefined || mayBeUnlisted(pair, measure, change)) return [];
+      const isLost = fallsBelow(change, LOST, measure);
+      if (!listed.has(id)) ofEngine.delete(measure);
+      else if (isLost || change.left >= change.had) ofEngine.set(measure, backup);
+      return isLost ? engineLoss(pair, measure, previous ?? pair.older) : [];
     });
+    if (ofEngine.size === 0) engines.delete(id);
     if (all.length < 2) return all;
     // An engine that is gone has lost in every measure. Measures that keep the same backups are reported once.
     const distinct = Map.groupBy(all, ({ found }) => found.withData.join());
@@ -209,20 +194,29 @@ function compareEngines(
   });
 }
 
+/** Whether an engine may have lost nothing, because the newer manifest has no room for it. */
+function mayBeUnlisted({ id, newer }: EnginePair, measure: Measure, { had }: CountChange): boolean {
+  if (had === 0 || hasId(newer, id)) return false;
+  if (namespaceOfMappings(id) !== undefined && !listsAll(newer, 'externalKeys')) return true;
+  const { entries = 0, keys = 0 } = newer.contents?.largestUnlisted ?? {};
+  // One entry holds many identities, so the entries are no limit for them.
+  if (measure === 'identities') return entries > 0;
+  return !fallsBelow({ had, left: measure === 'keys' ? keys : entries }, LOST, measure);
+}
+
 /**
  * Builds the loss of one engine, and chooses its last good backup. After a sudden loss, that is the previous backup.
  * After a slow loss it is the peak, which has the most data, and the previous backup is kept too for the newest data.
  */
-function engineLoss(peak: EngineSample, previous: ListedBackup, bad: EngineSample): DetectedLoss {
-  const { id, measure } = bad;
-  const last = takeSample(previous, id, measure);
-  const decline = compareSamples(peak, last);
-  const drop = compareSamples(last, bad);
-  const good = !fallsBelow(decline, REGAINED, measure) && fallsBelow(drop, LOST, measure) ? last : peak;
-  const newest = drop.had > 0 ? previous : good.backup;
-  const pair = { id, older: good.backup, newer: bad.backup };
-  const loss = makeLoss([good.backup, bad.backup], changeOfEngine(pair, 'entries'), measure, {
-    withData: [...new Set([good.backup.key, newest.key])],
+function engineLoss(fromPeak: EnginePair, measure: Measure, previous: ListedBackup): DetectedLoss {
+  const { id, older: peak, newer: bad } = fromPeak;
+  const decline = changeOfEngine({ ...fromPeak, newer: previous }, measure);
+  const drop = changeOfEngine({ ...fromPeak, older: previous }, measure);
+  const good = !fallsBelow(decline, REGAINED, measure) && fallsBelow(drop, LOST, measure) ? previous : peak;
+  const newest = drop.had > 0 ? previous : good;
+  const pair = { ...fromPeak, older: good };
+  const loss = makeLoss([good, bad], changeOfEngine(pair, 'entries'), measure, {
+    withData: [...new Set([good.key, newest.key])],
     engine: { id, hasVanished: hasVanished(pair) },
     message: engineLossMessage(pair, measure, newest.key),
     lacks: describeLostEngine(pair, measure),
@@ -237,15 +231,13 @@ function engineLoss(peak: EngineSample, previous: ListedBackup, bad: EngineSampl
  * a drop in the number of engines is a loss too.
  */
 function compareTotals(previous: ListedBackup, backup: ListedBackup, peak = previous): DetectedLoss[] {
-  const totals = comparableTotals(previous, backup);
-  if (totals === undefined) return [];
-  const { entries, mounts } = totals;
+  if (previous.contents === undefined || backup.contents === undefined) return [];
   if (!keepsShare(previous, backup, LOST))
-    return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
+    return [makeLoss([previous, backup], changeOfTotal(previous, backup, 'entries'), 'entries', { keepsAll: true })];
   const beyondRoutine = lossBeyondRoutine(peak, previous, backup);
   if (beyondRoutine !== undefined) return [beyondRoutine];
-  const isListed = (listedEngines(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
-  return isListed || mounts.left >= mounts.had
+  const mounts = changeOfTotal(previous, backup, 'engines');
+  return !previous.contents.largestUnlisted?.entries || mounts.left >= mounts.had
     ? []
     : [{ ...makeLoss([previous, backup], mounts, 'secrets engines'), size: 0 }];
 }
@@ -255,12 +247,11 @@ function compareTotals(previous: ListedBackup, backup: ListedBackup, peak = prev
  * applies only with `keepLostFor`, where no loss of an engine raises an alarm, however many follow each other.
  */
 function lossBeyondRoutine(peak: ListedBackup, previous: ListedBackup, backup: ListedBackup): DetectedLoss | undefined {
-  if (backup.keepLostSeconds === undefined || !hasSeparateCounts(backup)) return undefined;
+  if (backup.keepLostSeconds === undefined) return undefined;
   const good = [peak, previous].find((older) => !hasTotalOf(older, backup, LOST));
-  const totals = good && comparableTotals(good, backup);
-  if (good === undefined || totals === undefined) return undefined;
+  if (good === undefined) return undefined;
   const withData = [...new Set([good.key, ...(hasLostAllEngines(good, previous) ? [] : [previous.key])])];
-  return makeLoss([good, backup], totals.entries, 'entries', {
+  return makeLoss([good, backup], changeOfTotal(good, backup, 'entries'), 'entries', {
     keepsAll: true,
     withData,
     ...(hasLostAllEngines(good, backup) && {
@@ -272,19 +263,6 @@ function lossBeyondRoutine(peak: ListedBackup, previous: ListedBackup, backup: L
 
 function hasTotalOf(good: ListedBackup, backup: ListedBackup, share: number): boolean {
   return keepsShare(good, backup, share) && !hasLostAllEngines(good, backup);
-}
-
-/**
- * Whether a break that was found by counting all entries is no loss by the lasting counts, as after credentials have
- * expired.
- * @param bad the backup that first showed the break. A later backup may have new entries in place of the lost ones.
- */
-export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup | undefined): boolean {
-  const { engine, keepsAll, isOfLasting } = found;
-  if (isOfLasting === true) return false;
-  if (engine !== undefined && listedEngines(good, 'lasting')?.get(engine.id)?.entries === 0) return true;
-  const isComparable = bad !== undefined && commonBasis(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
-  return isComparable && hasDataOf(good, bad, found);
 }
 
 /**
@@ -309,7 +287,7 @@ export function breakWithEvidence(loss: ContentLoss, compared: readonly BackupIn
   const since = compared.slice(at).map(({ backup }) => backup);
   const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found));
   const pair = { id, older: good, newer: since.at(end < 0 ? -1 : end - 1) ?? good };
-  // A manifest of 0.1.0 lists no engines, and so shows nothing about this one.
+  // A manifest without counts shows nothing about this engine.
   const message = listedEngines(pair.newer) && engineLossMessage(pair, measure, newestWithData(found));
   return { ...found, evidence: pair.newer.key, message: message ?? found.message };
 }

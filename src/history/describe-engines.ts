@@ -2,14 +2,19 @@
 import { nameOf } from '../archive/backup-names.ts';
 import type { IdKind } from '../archive/census.ts';
 import { describeEngine } from '../archive/engine-kinds.ts';
+import { namespaceOfMappings } from '../archive/external-keys.ts';
 import type { ListedBackup } from './backup.ts';
-import { commonBasis, type EnginePair, hasId, kindOfId, listedEngines } from './counts.ts';
+import { type EnginePair, hasId, kindOfId, listedEngines } from './counts.ts';
 import { changeOfEngine, hasVanished, type Measure, MEASURES } from './engine-changes.ts';
 
-/** Returns the words for an engine. Only the lasting counts name kinds, but one that counts secrets is KV version 2. */
-function wordsFor({ id, older, newer }: EnginePair): ReturnType<typeof describeEngine> {
-  const { kind, secrets = 0 } = listedEngines(older, commonBasis(older, newer))?.get(id) ?? {};
-  return describeEngine(secrets > 0 ? 'kv2' : kind);
+function wordsFor({ id, older }: EnginePair): ReturnType<typeof describeEngine> {
+  return describeEngine(listedEngines(older)?.get(id)?.kind);
+}
+
+/** Says which engine is meant. The mappings of external keys have no UUID, but their namespace has. */
+function identify({ id }: Pick<EnginePair, 'id'>): string {
+  const namespace = namespaceOfMappings(id);
+  return namespace === undefined ? `UUID ${id}` : `sys/external-keys in the namespace ${namespace}`;
 }
 
 /** A count with its unit: `1 secret`, `2 keys`. Identities are only estimated, so they get no number. */
@@ -26,7 +31,7 @@ function mainMeasure(pair: EnginePair): Measure | undefined {
 
 function describeWhole(pair: EnginePair, measure: Measure): string {
   const size = counted(pair, measure, changeOfEngine(pair, measure).had);
-  return `the ${wordsFor(pair).name} with ${size} (UUID ${pair.id})`;
+  return `the ${wordsFor(pair).name} with ${size} (${identify(pair)})`;
 }
 
 /**
@@ -40,7 +45,7 @@ export function describeLostEngine(pair: EnginePair, measure: Measure): string {
   // The loss of a key is the one that is reported, so it must not hide that most roles are gone too.
   const hasLostMore = measure === 'keys' && entries.had - entries.left > Math.max(had - left, entries.left);
   const more = hasLostMore ? ` and ${describePart(pair, 'entries')}` : '';
-  return `${describePart(pair, measure)}${more} of the ${wordsFor(pair).name} (UUID ${pair.id})`;
+  return `${describePart(pair, measure)}${more} of the ${wordsFor(pair).name} (${identify(pair)})`;
 }
 
 /** Whether nothing is left of an engine. Without its keys or identities, it may still have roles. */
@@ -82,7 +87,7 @@ export function describeLackedEngine(id: string, good: ListedBackup | undefined)
   if (kind !== undefined) return describeId(kind, id);
   const pair = good && { id, older: good, newer: good };
   const measure = pair && mainMeasure(pair);
-  return `data of ${pair && measure ? describeWhole(pair, measure) : `the secrets engine with UUID ${id}`}`;
+  return `data of ${pair && measure ? describeWhole(pair, measure) : `the secrets engine with ${identify({ id })}`}`;
 }
 
 /** Says how much more of an engine the older backup has, such as `1 secret`. Undefined if no count is larger. */
@@ -107,7 +112,7 @@ export function describeRegained(pair: EnginePair): string | undefined {
   const hasAllSecrets = main === 'secrets' && Math.min(left, changeOfEngine(pair, 'versions').left) >= had;
   if (!isComplete && !hasAllSecrets) return undefined;
   return (
-    `the earlier ${isComplete ? 'state' : 'versions'} of the ${wordsFor(pair).name} (UUID ${pair.id}), ` +
+    `the earlier ${isComplete ? 'state' : 'versions'} of the ${wordsFor(pair).name} (${identify(pair)}), ` +
     `which has ${counted(pair, main, left)} again (compare shows whether the data is the same)`
   );
 }

@@ -2,10 +2,10 @@
  * Decides whether a restore has ended a content break. A count that grows again ends none, because new entries are not
  * the lost ones. An end only stops the report: the backups of the break stay for their period.
  */
+import { namespaceOfMappings } from '../archive/external-keys.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type ContentLoss, hasDataOf } from './content-breaks.ts';
 import { hasId, listedEngines, REGAINED } from './counts.ts';
-import { listsIds } from './earlier-releases.ts';
 import { hasVanished } from './engine-changes.ts';
 import type { Break } from './history.ts';
 import { type BackupInLineage, keyJustAfter, type OtherRestore, restoresBefore, type TakeOver } from './lineage.ts';
@@ -56,9 +56,7 @@ export function endOfShown({ found, good, at }: ContentLoss, compared: readonly 
     if (takeOver !== undefined && isEarlier(takeOver)) return has(takeOver.restored);
     const isRestored = restores.some((each) => isEarlier(each) && mayBringBack(each, found) && has(each.restored));
     const isReturned = vanished.some((id) => listedEngines(backup)?.has(id));
-    // The upgrade must not open again what an earlier release has ended with the return of an engine.
-    const wasEnded = found.engine === undefined && !listsIds(backup) && restores.some(({ engines }) => engines?.length);
-    return (isRestored || isReturned) && (wasEnded || has(backup));
+    return (isRestored || isReturned) && has(backup);
   })?.backup.key;
 }
 
@@ -86,7 +84,7 @@ function wasReset(found: Break, good: ListedBackup, { backup, restores = [] }: B
   });
 }
 
-/** Whether a restore can have brought back the data of a break. A partial one names its engines. */
+/** Whether a restore can have brought back the data of a break. A partial one names its engines and namespaces. */
 function mayBringBack({ engines }: OtherRestore, { engine }: Break): boolean {
-  return engine === undefined || engines === undefined || engines.includes(engine.id);
+  return engine === undefined || engines === undefined || engines.includes(namespaceOfMappings(engine.id) ?? engine.id);
 }

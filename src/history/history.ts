@@ -28,7 +28,7 @@ export interface Break {
    * newer values, so advice begins with {@link newestWithData}.
    */
   readonly lastGood: string;
-  /** The key of the first backup after the break. Absent if only a mark of an earlier release shows the break. */
+  /** The key of the first backup after the break. Absent if only an unreadable mark shows the break. */
   readonly firstBad?: string | undefined;
   /** Whether the break concerns the whole cluster. Retention then keeps all backups, since any may be the good one. */
   readonly keepsAll: boolean;
@@ -48,11 +48,6 @@ export interface Break {
   readonly endedAt?: string | undefined;
   /** Set if the break raises no alarm. */
   readonly kept?: { readonly since: string; readonly start: Date; readonly until: Date } | undefined;
-  /**
-   * Set if the lasting counts (see counts.ts) show the loss. Earlier releases compare all entries, including those that
-   * expire, so their losses may be false alarms.
-   */
-  readonly isOfLasting?: boolean | undefined;
   /** Set for a loss that raises no alarm: of an auth method, a namespace, or only old versions of secrets. */
   readonly isQuiet?: boolean | undefined;
   /** Set if the break was read from a mark. */
@@ -80,14 +75,14 @@ export function byScope(a: Break, b: Break): number {
 }
 
 /** The fields of a break that the mark `.keep` stores. */
-export interface StoredBreak extends Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting'> {
+export interface StoredBreak extends Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine'> {
   /** {@link Break.isQuiet}, under the name that stored marks have for it. */
   readonly isOfOldVersions?: boolean | undefined;
 }
 
 /** Returns what the mark `.keep` stores of a break. */
-export function toStoredBreak({ kind, firstBad, keepsAll, engine, isOfLasting, isQuiet }: Break): StoredBreak {
-  return { kind, firstBad, keepsAll, engine, isOfLasting, isOfOldVersions: isQuiet };
+export function toStoredBreak({ kind, firstBad, keepsAll, engine, isQuiet }: Break): StoredBreak {
+  return { kind, firstBad, keepsAll, engine, isOfOldVersions: isQuiet };
 }
 
 /** A restore that has, or may have, replaced the cluster's data. */
@@ -117,20 +112,18 @@ export interface Restore {
    * The cluster ID after the restore. Set only if the run saw that the old data is gone, which confirms the restore.
    */
   readonly clusterId?: string | undefined;
-  /** The addresses that the snapshot was sent to. Absent in a record of 0.3.0. */
+  /** The addresses that the snapshot was sent to, if they are known. */
   readonly servers?: readonly string[] | undefined;
   /**
    * The leader that received the snapshot. It shows later whether a backup comes from the restored servers, and has the
-   * restored data. Absent in a record of 0.3.0.
+   * restored data.
    */
   readonly target?: Recipient | undefined;
-  /** The addresses that the snapshot was sent to, if the restore is known from the mark of an earlier release. */
+  /** Takes the place of `servers` if the restore may have been a test. It then counts only for these servers. */
   readonly addresses?: readonly string[] | undefined;
   /** Whether the record was copied from another store. */
   readonly copied?: boolean | undefined;
-  /**
-   * The key of the backup beside which an earlier release has marked the restore. The mark is deleted with that backup.
-   */
+  /** Set if the restore has no record: the key of the backup whose deletion would leave no trace of the restore. */
   readonly beside?: string | undefined;
 }
 
@@ -166,7 +159,7 @@ export interface Acceptance {
 /** The mark `.keep`, which stands beside the last good backup of a break. */
 export interface BreakMark {
   readonly key: string;
-  /** The breaks that the mark stores. Absent in a mark of an earlier release, and in a mark that cannot be read. */
+  /** The breaks that the mark stores. Absent if it cannot be read. */
   readonly breaks?: readonly StoredBreak[] | undefined;
   /** Whether the snapshot of the marked backup is gone. */
   readonly isOrphan?: boolean;

@@ -3,6 +3,7 @@ import type { BackupManifest } from '../archive/manifest.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { findBreaks } from './breaks.ts';
 import type { Break } from './history.ts';
+import { contentsWith } from './testing/days.ts';
 import { historyWithMarks, type MarkedBackup } from './testing/past.ts';
 
 const DAY = 24 * 3_600_000;
@@ -16,7 +17,7 @@ function backup(day: number, text: string): BackupManifest {
     key: `ns/bao/${String(day).padStart(3, '0')}`,
     cluster: { id, name: '' },
     raft: { index: Number(index), term: 3 },
-    contents: more.includes('old') ? undefined : { entries: Number(entries), mounts: 1 },
+    contents: more.includes('old') ? undefined : contentsWith('', Math.max(0, Number(entries) - 36)),
     kind: more.includes('pre-restore') ? 'pre-restore' : 'scheduled',
     started,
     finished: new Date(started.getTime() + 60_000),
@@ -86,9 +87,9 @@ test.each<[string, Break['kind'], string[]]>([
 test.each([
   ['backups of one cluster', ['A 5', 'A 5', 'A 9 60', 'A 10 90']],
   ['a restore into the same cluster, whose log continues', ['A 700', 'A 701 60']],
-  ['a deliberate restore of a backup with less data', ['A 700', 'A 705 pre-restore', 'A 706 20', 'A 707 20']],
+  ['a restore by 0.1.0 of a backup with less data', ['A 700 old', 'A 705 pre-restore old', 'A 706 20', 'A 707 20']],
   ['new servers with the latest backup', ['A 700', 'B 40 pre-restore', 'A 701', 'A 702']],
-  ['entries that a restore has brought back', ['A 700', 'A 710 40 pre-restore', 'A 720 95']],
+  ['entries that a restore by 0.1.0 has brought back', ['A 700 old', 'A 710 pre-restore old', 'A 720 95']],
   ['a log that went back for 0.1.0', ['A 700 old', 'A 40 old']],
   ['an earlier release before this one', ['A 700 old', 'A 710 3']],
 ])('no break is found in %s', (_what, days) => {

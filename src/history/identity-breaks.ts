@@ -169,11 +169,11 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
 }
 
 /**
- * Whether the Raft indexes of two backups are compared. They are not if the later backup is from a release that did not
- * compare them, so that an upgrade reports no old break. Between two origins, the backups must also fit one Raft log.
+ * Whether the Raft indexes of two backups are compared. They are not if the later manifest has neither members nor
+ * counts, since a restore before it may have no record. Between two origins, the backups must also fit one Raft log.
  */
 function isComparable(earlier: ListedBackup, later: ListedBackup): boolean {
-  if (earlier.origin === later.origin) return later.contents !== undefined;
+  if (earlier.origin === later.origin) return (later.contents ?? later.raft.members) !== undefined;
   return later.raft.members !== undefined && !isOtherLog(earlier, later);
 }
 

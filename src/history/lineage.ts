@@ -6,9 +6,8 @@ import { posix } from 'node:path';
 import { parseObjectKey } from '../archive/keys.ts';
 import { folderOf } from '../base/paths.ts';
 import { acceptedName, backupName } from './acceptance.ts';
-import { isFromElsewhere, shareAddress } from './addresses.ts';
+import { isFromElsewhere, shareAddress, wasTest } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
-import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
 import {
   type Acceptance,
   type History,
@@ -27,13 +26,10 @@ export interface TakeOver {
   readonly key?: string | undefined;
   /** The restored backup, if the store still has it. */
   readonly restored?: ListedBackup | undefined;
-  /**
-   * The cluster ID after the restore. Absent if it is only known that a restore was tried. Such an attempt excuses lost
-   * data, but does not show which servers are the cluster.
-   */
+  /** The cluster ID after the restore. */
   readonly clusterId?: string | undefined;
-  /** When the restore happened, in milliseconds since 1970. Absent if only a pre-restore backup implies it. */
-  readonly time?: number | undefined;
+  /** When the restore happened, in milliseconds since 1970. */
+  readonly time: number;
   /** The backups of later restores with an unknown result. The servers may have had their data. */
   readonly laterAttempts?: readonly ListedBackup[];
 }
@@ -164,23 +160,11 @@ function takeOversIn(
   { backups, restores }: History,
   { newest, addresses }: CallerContext & { readonly newest: ListedBackup },
 ): Map<number, TakeOver> {
-  const found = new Map(
-    compared.flatMap((backup, at) =>
-      impliesRestore(backup) ? [[at + 1, impliedTakeOver(compared, at)] as const] : [],
-    ),
-  );
+  const found = new Map<number, TakeOver>();
   for (const restore of restores.filter((each) => each.takesOver === true && !isAfter(each, newest))) {
     const at = positionOf(restore, compared);
     const next = compared.slice(at).find(canBeLatest) ?? compared[at];
     if (next === undefined || !isOfRestoredServers(next, restore, backups, addresses)) continue;
-    if (
-      interrupts(
-        compared.find(({ key }) => key === restore.beside),
-        compared.slice(0, at).findLast(canBeLatest),
-        next,
-      )
-    )
-      continue;
     const key = restoredKey(backups, restore);
     const restored = backups.find((backup) => backup.key === key);
     const clusterId = restore.clusterId ?? confirmedBy(next, restore, restored);
@@ -266,19 +250,6 @@ function confirmedBy(
 }
 
 /**
- * Returns the take-over that a pre-restore backup of 0.1.0 implies. That release leaves no record, so only an earlier
- * cluster ID that returns shows whose data was restored.
- */
-function impliedTakeOver(compared: readonly ListedBackup[], at: number): TakeOver {
-  const ids = compared
-    .slice(0, at)
-    .filter(canBeLatest)
-    .map(({ cluster }) => cluster.id);
-  const id = compared.slice(at).find(canBeLatest)?.cluster.id ?? '';
-  return ids.includes(id) && ids.at(-1) !== id ? { clusterId: id } : {};
-}
-
-/**
  * Whether a take-over may have restored a backup that is older than the key `limit`. The result is true for a snapshot
  * file whose name has no date, since it may be of any time.
  */
@@ -299,7 +270,7 @@ export function sinceTakeOver(compared: readonly BackupInLineage[]): readonly Ba
   return compared.slice(
     Math.max(
       0,
-      compared.findLastIndex(({ takeOver }) => takeOver?.clusterId !== undefined),
+      compared.findLastIndex(({ takeOver }) => takeOver !== undefined),
     ),
   );
 }

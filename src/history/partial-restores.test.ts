@@ -63,13 +63,10 @@ test('a restore from an older backup with the same counts leaves the alarm, and 
 });
 
 test('the return of a small engine does not end the alarm for most other data', () => {
-  const withRoles = (engines: string, roles: number): Day => {
-    const contents = contentsWith(engines);
-    return { contents: { ...contents, entries: contents.entries + roles, ids: {} } };
-  };
+  const withRoles = (engines: string, roles: number): Day => ({ contents: contentsWith(engines, roles) });
   const before = [withRoles('a:3', 60), withRoles('', 0)];
   const { kept, held } = restored(0, before, repeatDay(3, withRoles('a:3', 0)));
-  expect([kept[0], held?.losses[0]?.what]).toEqual([0, '63 of all 99 entries']);
+  expect([kept[0], held?.losses[0]?.what]).toEqual([0, '63 of all 63 entries']);
   const rolesAreBack = restored(0, [withRoles('a:3', 60), withRoles('a:3', 0)], [withRoles('a:3', 60)], {
     engines: [],
   });
@@ -114,18 +111,14 @@ test('an offer to accept a later loss names the backup that stays for an ended o
   expect(held?.losses).toMatchObject([{ engine: 'c' }, { what: expect.stringContaining(dayKey(0)) }]);
 });
 
-test.each([
-  ['0.5.0 has ended stays ended', undefined, []],
-  ['no run has marked is open', {}, ['EntriesLost']],
-])('after the return of a small engine, a loss of the total that %s', (_what, ids, reasons) => {
+test('after the return of a small engine, a loss of the total that no run has marked is open', () => {
   const backups = [
     ['a:3', 60],
     ['', 0],
     ['a:3', 0],
   ].map(([engines, roles], day) => {
-    const contents = contentsWith(String(engines));
     const time = new Date(day * DAY_MS);
-    const counted = { ...contents, entries: contents.entries + Number(roles), ids };
+    const counted = contentsWith(String(engines), Number(roles));
     return aManifest({
       key: dayKey(day),
       raft: { index: day, term: 1 },
@@ -137,7 +130,7 @@ test.each([
   const time = new Date(1.5 * DAY_MS);
   const partialRestores = [{ record: '', restored: dayKey(0), time, received: time, servers: [], engines: ['a'] }];
   const { doubts } = evaluateLatest({ ...EMPTY_PAST, backups, partialRestores }, { now: new Date(3 * DAY_MS) });
-  expect(doubts.map(({ reason }) => reason)).toEqual(reasons);
+  expect(doubts.map(({ reason }) => reason)).toEqual(['EntriesLost']);
 });
 
 test.each([

@@ -4,18 +4,15 @@ import { fitOf, type FitSide } from '../archive/fit.ts';
 import type { ListedBackup } from './backup.ts';
 import { latestBackup, type LatestFilter } from './latest.ts';
 
-/**
- * Returns the product and version that made a backup. The manifest of an early release has no product, so the version
- * decides: the first release of OpenBao was 2.0.
- */
-function makerOf({ product, openbao: { version } }: ListedBackup): Pick<FitSide, 'product' | 'version'> {
-  return { product: product ?? (version?.startsWith('1.') === true ? 'vault' : 'openbao'), version };
+/** Returns the product and version that made a backup. */
+function makerOf({ product = 'openbao', openbao: { version } }: ListedBackup): Pick<FitSide, 'product' | 'version'> {
+  return { product, version };
 }
 
 /** Whether Vault has made a backup after OpenBao. No data goes that way, so the later backup is of older disks. */
 export function isBackToVault(earlier: ListedBackup, later: ListedBackup): boolean {
   const { product, version } = makerOf(earlier);
-  // An adopted backup names no program, and neither does one of the first release, which names no members either.
+  // A manifest without a version or members may be of either program.
   const isKnown = version !== undefined && earlier.raft.members !== undefined;
   return later.product === 'vault' && product === 'openbao' && isKnown;
 }

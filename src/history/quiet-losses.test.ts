@@ -1,9 +1,9 @@
 /** Losses that halve no engine, and falls of a count that are no loss. The counts come from storage keys. */
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { Census, type EngineContents } from '../archive/census.ts';
-import { formatEngineList, formatLastingList, formatSeparateList, MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
-import { describeUnlisted } from '../archive/id-lists.ts';
+import { Census } from '../archive/census.ts';
+import { describeUnlisted, MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
+import type { Listable } from '../archive/lasting.ts';
 import { type BackupManifest, describeContents } from '../archive/manifest.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { dayKey, repeatDay, run } from './testing/days.ts';
@@ -35,22 +35,33 @@ function identity(count: number, created = count): Engine {
 }
 
 /** @param others further engines that are too large to be counted here. The totals leave them out. */
-function only(engines: Record<string, Engine>, others: readonly EngineContents[] = []): Counted {
+function only(engines: Record<string, Engine>, others: readonly Listable[] = []): Counted {
   const census = new Census();
   for (const [id, entries] of Object.entries(engines))
     for (const key of Object.keys(entries).sort()) census.add(Buffer.from(`logical/${id}/${key}`), entries[key]);
-  const all = [...census.engines, ...others];
-  const lasting = { ...census.lasting, engines: formatLastingList(all) };
-  const lists = { engines: formatEngineList(all), separate: formatSeparateList(all) };
-  return { contents: { ...census.contents, ...lists, lasting } };
+  return {
+    contents: describeContents({
+      lasting: census.lasting,
+      ids: census.ids,
+      engines: census.engines,
+      externalKeys: others,
+    }),
+  };
 }
 
 const beside = (tested: Engine): Counted => only({ large: kv1(400), tested });
 const routine = (day: Counted): Counted => ({ ...day, keepLostSeconds: 5 * 86_400 });
-const byEarlierRelease = (day: Counted): Counted => ({
+/** Leaves out what matches, as in a manifest that was converted. */
+const without = ({ contents, ...day }: Counted, left: RegExp): Counted => ({
   ...day,
-  contents: day.contents && { ...day.contents, separate: undefined },
+  contents: contents && {
+    ...contents,
+    list: contents.list.replace(left, ''),
+    unlisted: ['authMethods', 'namespaces', 'externalKeys'],
+  },
 });
+const withoutIds = (day: Counted): Counted => without(day, /(?<=[tps]:\w+:\d+:\d+):\S*|\b[ane]:\S+/g);
+const byEarlierRelease = (day: Counted): Counted => without(day, /(?<=[tpsi]:\w+:\d+):\S*|\b[ane]:\S+/g);
 
 test.each([
   ['the only key of the PKI engine', pki(1), pki(0)],
@@ -90,15 +101,14 @@ test('a new key does not end the loss of another', () => {
 function withIds(...keys: string[]): Counted {
   const census = new Census();
   for (const key of [...some(400, 'logical/large/'), ...keys].sort()) census.add(Buffer.from(key), 100);
-  const { contents, lasting, engines, ids } = census;
-  return { contents: describeContents({ contents, lasting, engines, ids }) };
+  const { lasting, engines, externalKeys, ids } = census;
+  return { contents: describeContents({ lasting, engines, externalKeys, ids }) };
 }
 
 const keysIn = (id: string, names: readonly string[]): string[] =>
   names.flatMap((name) => [`logical/${id}/policy/${name}`, `logical/${id}/archive/${name}`]);
 const withKeys = (...names: string[]): Counted => withIds(...keysIn('tested', names));
 const within = (entries: Engine): Counted => withIds(...Object.keys(entries).map((key) => `logical/tested/${key}`));
-const withoutIds = (day: Counted): Counted => ({ contents: day.contents && { ...day.contents, ids: undefined } });
 
 describe('a private key is followed by its name', () => {
   const otherCa = { ...pki(0), [`config/key/${uuid(7)}`]: 100 };
@@ -139,10 +149,10 @@ describe('a private key is followed by its name', () => {
     ).toEqual(['few', 'many']);
   });
 
-  test('the last of 5,000 keys is followed, in a manifest that every release reads', () => {
+  test('the last of 5,000 keys is followed, beside 9,000 auth methods', () => {
     const methods = some(9_000, 'auth/').map((folder) => `${folder}/config`);
     const day = (name: string) => withIds(...keysIn('tested', [...some(4_999, ''), name]), ...methods);
-    expect(JSON.stringify(aManifest(day('a')), undefined, 2).length).toBeLessThan(60_000);
+    expect(JSON.stringify(aManifest(day('a')), undefined, 2).length).toBeLessThan(140_000);
     expect(run([day('a'), day('b')]).held?.losses).toMatchObject([{ what: expect.stringContaining('1 of the 5000') }]);
   });
 });
@@ -171,31 +181,70 @@ describe.each([
   });
 });
 
-test('a namespace that was never used is no loss', () => {
-  expect(run([withIds('namespaces/team/sys/policy/default'), withIds(), withIds()])).toEqual({ kept: [1, 2] });
+test.each(['sys/policy/default', 'sys/workflows/deploy'])('a namespace that has only %s is followed too', (key) => {
+  expect(run([withIds(`namespaces/team/${key}`), withIds(), withIds()])).toMatchObject({
+    kept: [0, 1, 2],
+    held: undefined,
+    keptLosses: { losses: [{ what: 'the namespace with UUID team' }] },
+  });
+});
+
+describe('the mappings of external keys', () => {
+  const mapped = (prefix: string, ...names: string[]): Counted =>
+    withIds(
+      ...['configs/hsm', ...names.map((name) => `keys/hsm/${name}`)].map((key) => `${prefix}sys/external-keys/${key}`),
+    );
+
+  test.each([
+    ['', ['a', 'c'], '1 of the 2 keys of the list of external keys (sys/external-keys in the namespace root)'],
+    ['namespaces/team/', [], 'the list of external keys with 2 keys (sys/external-keys in the namespace team)'],
+  ])('below "%s" are followed by their names', (prefix, left, what) => {
+    expect(run([mapped(prefix, 'a', 'b'), ...repeatDay(3, mapped(prefix, ...left))])).toMatchObject({
+      kept: [0, 2, 3],
+      held: { lastGood: dayKey(0), losses: [{ what }] },
+    });
+  });
+
+  test('are not lost with an unused configuration, nor in a manifest that does not list them', () => {
+    expect(run([mapped(''), withIds(), mapped('', 'a'), withoutIds(mapped('', 'a'))]).held).toBeUndefined();
+  });
+});
+
+test('empty namespaces take no place from a small engine with a key', () => {
+  const empty = some(MAX_LISTED_ENGINES, '').flatMap((id) =>
+    ['oidc_provider/assignment/allow_all', 'oidc_provider/provider/default', 'oidc_tokens/named_keys/default'].map(
+      (key) => `namespaces/${id}/logical/${id}/${key}`,
+    ),
+  );
+  const [before = {}, after = {}] = ['a', 'b'].map((name) => withIds(...empty, ...keysIn('tested', [name])));
+  expect(before.contents && describeUnlisted(before.contents)).toEqual([]);
+  expect(run([before, after]).held?.losses).toMatchObject([{ engine: 'tested' }]);
 });
 
 describe('in a manifest that has no room for all counts', () => {
-  const transits = (count: number, keys: number): EngineContents[] =>
+  const transits = (count: number, keys: number): Listable[] =>
     some(count, '').map((id) => ({
       id,
       kind: 'transit',
-      sealable: false,
-      certificates: 0,
-      secrets: 0,
-      versions: 0,
-      entries: keys * 2,
       lasting: keys,
       keys,
     }));
+  const plain = (count: number, lasting: number): Listable[] => some(count, '').map((id) => ({ id, lasting }));
   const crowded = (tested: Engine): Counted => only({ large: kv1(400), tested }, transits(1_490, 40_000_000));
 
   test('keys that are left out are not lost', () => {
-    const whole = only({}, transits(1_490, 1_000));
-    const cut = only({}, transits(1_490, 40_000_000));
-    expect(cut.contents?.separate?.split(' ').length).toBeLessThan(1_490);
-    expect(run([whole, cut, cut])).toEqual({ kept: [1, 2] });
+    const days = [10, MAX_LISTED_ENGINES].map((count) => only({ tested: transit(2) }, transits(count, 150)));
+    expect(days[1]?.contents?.list).not.toContain('tested');
+    expect(run(days).held).toBeUndefined();
   });
+
+  test.each([transit(0), transit(1)])(
+    'a key is followed beside any number of larger engines without one: %#',
+    (left) => {
+      const days = [transit(2), left].map((tested) => only({ tested }, plain(2_000, 150)));
+      expect(run(days).held?.losses[0]).toMatchObject({ engine: 'tested' });
+    },
+  );
 
   test('a small engine still shows the loss of its only key, and a single login is still no loss', () => {
     expect(run([pki(1), pki(0)].map(crowded)).held?.losses).toMatchObject([{ engine: 'tested', backup: dayKey(0) }]);
@@ -208,9 +257,7 @@ describe('in a manifest that has no room for all counts', () => {
   });
 
   test('an identity store that is gone from a list of smaller engines is lost', () => {
-    const days = [identity(2_000), {}].map((tested) =>
-      only({ large: kv1(900), tested }, transits(MAX_LISTED_ENGINES, 2)),
-    );
+    const days = [identity(2_000), {}].map((tested) => only({ large: kv1(900), tested }, plain(MAX_LISTED_ENGINES, 2)));
     expect(run(days).held?.losses).toContainEqual(expect.objectContaining({ engine: 'tested' }));
   });
 });
@@ -259,14 +306,16 @@ describe('beside the manifests of 0.4.0', () => {
   test.each([
     ['a key', [beside(transit(2)), beside(transit(1))]],
     ['identities', [beside(identity(40)), beside(identity(0, 40))]],
-    ['half of all data', slowLoss],
   ])('the upgrade opens no break for the earlier loss of %s', (_what, days) => {
     expect(run([...days.map(byEarlierRelease), ...repeatDay(3, days.at(-1) ?? {})]).held).toBeUndefined();
   });
 
-  test('a small server that has lost its only engine gets the alarm, while the last backup with it is there', () => {
-    const { held } = run([...smallServer.map(byEarlierRelease), ...repeatDay(3, smallServer[1] ?? {})]);
-    expect(held?.lastGood).toBe(dayKey(0));
+  test.each([
+    ['half of all data', slowLoss],
+    ['the only engine', smallServer],
+  ])('the loss of %s raises the alarm, while the last backup with it is there', (_what, days) => {
+    const { held, kept } = run([...days.map(byEarlierRelease), ...repeatDay(3, days.at(-1) ?? {})]);
+    expect([kept[0], held?.reason]).toEqual([0, 'EntriesLost']);
   });
 
   test('the upgrade ends no break', () => {

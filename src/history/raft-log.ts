@@ -9,7 +9,7 @@ type Logged = Pick<BackupManifest, 'raft'>;
 /**
  * Whether two snapshots cannot come from one Raft log, whichever was made first. No change within one cluster looks
  * like that, because its term never falls, and a member that joins changes `membersIndex`. The result is false for
- * manifests of earlier releases, which name no members.
+ * manifests that name no members.
  */
 export function isOtherLog(one: Logged, other: Logged): boolean {
   return contradicts(one.raft, other.raft) || contradicts(other.raft, one.raft);

@@ -31,10 +31,7 @@ export const startedSchema = z.object({
     .object({ clusterId: z.string().optional(), raftAddress: line.optional(), raftIndex: z.int() })
     .optional()
     .catch(undefined),
-  /**
-   * The cluster ID after the restore. `copy` sets this field and `addresses`, from the record of the restore's end or
-   * from the mark of an earlier release.
-   */
+  /** The cluster ID after the restore. Only `copy` sets this field, and {@link Restore.addresses}. */
   clusterId: z.string().optional(),
   addresses: z.array(z.string()).readonly().optional(),
   /** Whether `copy` wrote the record. The time at which this store received it then says nothing about the restore. */
@@ -78,7 +75,6 @@ const breakSchema = z.object({
   firstBad: line.optional(),
   keepsAll: z.boolean(),
   engine: z.object({ id: z.string(), hasVanished: z.boolean() }).optional(),
-  isOfLasting: z.boolean().optional(),
   isOfOldVersions: z.boolean().optional(),
 });
 

@@ -221,19 +221,11 @@ export function rulesOfDecisions(
   const isBoundary = (key: string): boolean =>
     (isMisdated && key === first) ||
     ((isThinned || witness !== undefined) && key > oldest && backupName(key) === backupName(accepted));
-  // A restore by an earlier release has no record of its own, and would be forgotten with the backup that shows it.
+  // A restore without a record would be forgotten with the backup that shows it.
   const marked = new Set(history.restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])));
-  const implied = new Set(
-    compared.flatMap(({ takeOver }, at) =>
-      takeOver && takeOver.key === undefined ? compared[at - 1]?.backup.key : [],
-    ),
-  );
   return [
     ['ShowsLoss', (key) => unwanted.has(key) && isBoundary(key)],
-    [
-      'ShowsRestore',
-      (key) => unwanted.has(key) && key > oldest && key >= first && (marked.has(key) || implied.has(key)),
-    ],
+    ['ShowsRestore', (key) => unwanted.has(key) && key > oldest && key >= first && marked.has(key)],
     ['ShowsOrigin', (key) => key === witness],
   ];
 }

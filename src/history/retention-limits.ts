@@ -5,7 +5,6 @@ import { type BackupKind, parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
 import type { ListedBackup } from './backup.ts';
-import { isLegacy } from './earlier-releases.ts';
 import { countLeading, countSurpassing, surpasses } from './order.ts';
 import type { Calendar } from './retention-calendar.ts';
 import type { AssessedBackup } from './retention-reasons.ts';
@@ -71,18 +70,10 @@ export interface LimitedBackup {
   readonly kind: BackupKind;
   readonly started: Date;
   readonly manifest?: ListedBackup;
-  /**
-   * Whether this is a pre-restore backup that may be the only copy of replaced data. Only `maxAge` deletes such a
-   * backup.
-   */
-  readonly mayBeOnlyCopy: boolean;
 }
 
-/**
- * How many pre-upgrade backups are kept, and how many pre-restore backups that cannot be the only copy of their data.
- * This limit does not apply if `maxAge` is the only limit.
- */
-const KEPT_BEFORE_CHANGES = 3;
+/** How many pre-upgrade backups are kept. This limit does not apply if `maxAge` is the only limit. */
+const KEPT_BEFORE_UPGRADES = 3;
 
 /** Whether the settings allow any backup to be deleted. */
 export function hasLimit({ maxCount = 0, maxAge = 0 }: Limits): boolean {
@@ -100,9 +91,8 @@ export function applyLimits(candidates: readonly LimitedBackup[], limits: Limits
   return [...groups.values()].flatMap((group) => assessGroup(group, lastStart, limits, now));
 }
 
-function limitGroup({ kind, mayBeOnlyCopy, manifest }: LimitedBackup): string {
+function limitGroup({ kind, manifest }: LimitedBackup): string {
   if (manifest?.isTest === true) return 'test';
-  if (mayBeOnlyCopy) return 'only-copy';
   return kind === 'manual' ? 'scheduled' : kind;
 }
 
@@ -127,7 +117,8 @@ function assessGroup(group: readonly LimitedBackup[], lastStart: number, limits:
     const count = counts.get(candidate) ?? 0;
     const exceeds = exceededLimit(candidate, count, limits, now);
     if (count === 0) return keptAsNewest(candidate, lastStart);
-    if (exceeds === undefined) return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
+    if (exceeds === undefined)
+      return { key, reasons: [candidate.kind === 'pre-restore' ? 'ReplacedData' : 'WithinLimits'] };
     const newer = newest.find((other) => displaces(other, candidate))?.key;
     return newer === undefined ? keptAsNewest(candidate, lastStart) : { key, reasons: [], exceeds, newer };
   });
@@ -138,14 +129,15 @@ function assessGroup(group: readonly LimitedBackup[], lastStart: number, limits:
  * @param count how many backups displace it
  */
 function exceededLimit(
-  { kind, started, mayBeOnlyCopy }: LimitedBackup,
+  { kind, started }: LimitedBackup,
   count: number,
   { maxCount = 0, maxAge = 0 }: Limits,
   now: Date,
 ): string | undefined {
   // No count applies if only `maxAge` is set, because the user then expects every backup to reach that age.
-  const limit = kind.startsWith('pre-') && maxCount > 0 ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
-  if (count >= limit && !mayBeOnlyCopy)
+  const limit = kind === 'pre-upgrade' && maxCount > 0 ? KEPT_BEFORE_UPGRADES : maxCount || Infinity;
+  // Nothing shows reliably which pre-restore backup is the only copy of replaced data, so only `maxAge` deletes one.
+  if (count >= limit && kind !== 'pre-restore')
     return `${count} ${count === 1 ? 'backup is' : 'backups are'} newer, and the limit is ${limit}`;
   const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;
   return isOld ? `is older than ${formatDuration(maxAge)}` : undefined;
@@ -192,8 +184,6 @@ export interface LimitScope {
   readonly damaged?: ReadonlySet<string>;
 }
 
-type Found = Omit<LimitedBackup, 'mayBeOnlyCopy'>;
-
 /**
  * Separates the backups that the limits apply to from those that are exempt. The limits apply to the verified backup,
  * and to older backups with its cluster ID and origin.
@@ -205,7 +195,7 @@ export function splitByScope(scope: LimitScope): {
   readonly timeline: Timed[];
 } {
   const { verified, history, manifests, archived } = scope;
-  const candidates: Found[] = [];
+  const candidates: LimitedBackup[] = [];
   const exempt: AssessedBackup[] = [];
   const older = new Set(history.filter(({ started }) => started <= verified.started).map(({ key }) => key));
   for (const manifest of manifests) {
@@ -224,14 +214,14 @@ export function splitByScope(scope: LimitScope): {
     if (candidate) candidates.push(candidate);
     else exempt.push({ key, reasons: ['Archived'] });
   }
-  return { candidates: candidates.map(markOnlyCopy), exempt, timeline: buildTimeline(candidates, scope) };
+  return { candidates, exempt, timeline: buildTimeline(candidates, scope) };
 }
 
 /**
  * Prepares a backup for the limits. A damaged backup loses its manifest here, so it is treated like an archived one: it
  * is compared by its date, and displaces no readable backup.
  */
-function toLimitedBackup(manifest: ListedBackup, { damaged }: LimitScope): Found {
+function toLimitedBackup(manifest: ListedBackup, { damaged }: LimitScope): LimitedBackup {
   const { key, kind, started } = manifest;
   return { key, kind, started, ...(damaged?.has(key) !== true && { manifest }) };
 }
@@ -240,7 +230,7 @@ function toLimitedBackup(manifest: ListedBackup, { damaged }: LimitScope): Found
  * Returns the cluster's backups in the order in which they were made. Archived ones are placed by the time in their
  * keys.
  */
-function buildTimeline(candidates: readonly Found[], scope: LimitScope): Timed[] {
+function buildTimeline(candidates: readonly LimitedBackup[], scope: LimitScope): Timed[] {
   const timeline: Timed[] = scope.history.filter((backup) => findExemption(backup, scope) === undefined);
   const archived = candidates.filter(({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key));
   for (const { key, kind, started } of archived) {
@@ -249,19 +239,6 @@ function buildTimeline(candidates: readonly Found[], scope: LimitScope): Timed[]
     timeline.splice(at, 0, { key, kind, started, finished: started });
   }
   return timeline;
-}
-
-/**
- * Sets `mayBeOnlyCopy` on pre-restore backups. Nothing in the bucket shows reliably which of them has data that no
- * other backup has: records can be missing, and data can be written between two restores. So each counts as the only
- * copy, except those of 0.1.0, which keep the limit that they were made under.
- */
-function markOnlyCopy(found: Found): LimitedBackup {
-  const { kind, manifest } = found;
-  return {
-    ...found,
-    mayBeOnlyCopy: kind === 'pre-restore' && (manifest === undefined || !isLegacy(manifest)),
-  };
 }
 
 /**
@@ -283,7 +260,7 @@ function findExemption(
 }
 
 /** Prepares an archived backup for the limits, if its key shows that it is an older backup of the verified cluster. */
-function archivedCandidate(key: string, { cluster, started }: BackupManifest): Found | undefined {
+function archivedCandidate(key: string, { cluster, started }: BackupManifest): LimitedBackup | undefined {
   const parts = parseObjectKey(key);
   if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started) return undefined;
   return { key, kind: parts.kind, started: parts.time };

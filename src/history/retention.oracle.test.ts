@@ -5,15 +5,16 @@ import { aManifest } from '../archive/testing/manifest.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import type { BreakMark } from './history.ts';
 import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
-import { type MarkedBackup, marksAfter, planWithMarks, type RestoreMark } from './testing/past.ts';
+import { contentsWith } from './testing/days.ts';
+import { type MarkedBackup, marksAfter, planWithMarks, type ReplacedMark } from './testing/past.ts';
 
 const DAY = 24 * 3_600_000;
 
 const LOCATION = { pathPrefix: '', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 const SCRATCH = { id: 'ffffffff', name: '' };
 
-function recordOf({ key, raft, cluster }: BackupManifest): RestoreMark {
-  return { key, raftIndex: raft.index, clusterId: cluster.id, addresses: [], proven: true };
+function recordOf({ key, cluster }: BackupManifest): ReplacedMark {
+  return { key, clusterId: cluster.id, addresses: [], proven: true };
 }
 
 /** A backup with what really happened. */
@@ -71,11 +72,7 @@ class World {
       started,
       finished: started,
       raft: { index: this.#index, term: 1 },
-      contents: {
-        entries: [...engines.values()].reduce((a, b) => a + b, 40),
-        mounts: engines.size,
-        engines: [...engines].map(([id, count]) => `${id}:${count}`).join(' '),
-      },
+      contents: contentsWith([...engines].map(([id, count]) => `${id}:${count}`).join(' '), 4),
     });
     const last = this.#last;
     if (last?.engines.entries().some(([id, count]) => (engines.get(id) ?? 0) < count / 2))
@@ -130,10 +127,10 @@ class World {
     const started = new Date(this.#time);
     const kind = 'pre-restore' as const;
     const key = objectKey({ ...LOCATION, clusterId: SCRATCH.id, kind, time: started });
-    const contents = { entries: 40, mounts: 0, engines: '' };
+    const contents = contentsWith('', 4);
     const made = aManifest({ key, kind, started, finished: started, cluster: SCRATCH, contents });
     this.backups.push({
-      manifest: { ...made, replacedBy: recordOf(manifest) },
+      manifest: { ...made, replacedBy: { ...recordOf(manifest), proven: false } },
       engines: new Map(),
       stored: started,
     });
@@ -146,12 +143,11 @@ class World {
     if (saved === undefined) return;
     const random = this.#random;
     const proven = random.chance();
-    const repeated = random.chance();
     const addresses = [random.pick(['here', 'alias'])];
     if (random.chance(0.7))
       saved.manifest = {
         ...saved.manifest,
-        replacedBy: { ...recordOf(saved.manifest), proven, repeated, addresses },
+        replacedBy: { ...recordOf(saved.manifest), proven, addresses },
       };
     this.#replaced.set(saved.manifest.key, this.#time);
   }

@@ -59,9 +59,8 @@ test('backups before upgrades and restores have their own counts, and one of eac
   const before = (kind: BackupManifest['kind']): BackupManifest[] =>
     [1, 2, 3, 4].map((age) => backup(100 - age, age, { kind, key: `${kind}-${age}` }));
   const manifests = [...before('pre-upgrade'), ...before('pre-restore'), backup(10, 20), backup(9, 21)];
-  // With 0.1.0, a pre-restore backup is all that shows a restore.
   expect(deleted(manifests, { maxCount: 1 })).toEqual(['9@21', 'pre-upgrade-4']);
-  expect(deleted([...manifests, backup(101, 0)], { maxCount: 1 })).toContain('pre-restore-4');
+  expect(deleted([...manifests, backup(101, 0)], { maxCount: 1 })).not.toContain('pre-restore-4');
   expect(deleted(manifests, { maxAge: HOUR })).not.toContain('pre-upgrade-1');
   expect(deleted(manifests, { maxAge: HOUR })).toContain('pre-upgrade-2');
 });

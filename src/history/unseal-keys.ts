@@ -6,7 +6,7 @@ type Sealed = Pick<ListedBackup, 'key' | 'cluster' | 'seal'>;
 
 /**
  * Whether a backup needs other unseal keys than a later one of its cluster. A rekey changes both stored keys, and a
- * rotation of the root key only one. Manifests from before 0.7.0 show neither.
+ * rotation of the root key only one. The result is false if a manifest shows neither.
  */
 export function needsEarlierKeys({ cluster, seal }: Sealed, latest: Sealed): boolean {
   const own = seal.storedKeys;

@@ -64,15 +64,12 @@ test('a slow loss is no doubt about a backup from before the engine had halved',
 });
 
 test.each([
-  ['only what a new server has', 'identity:3', false],
-  ['a second engine', 'identity:3 kv:1', true],
-  ['secrets', 'kv:4:1:1', true],
+  ['only what a new server has', 'i:identity:3', false],
+  ['a second engine', 'i:identity:3 x:kv:1', true],
+  ['secrets', 'k:kv:4:1:1', true],
   ['no list of its engines', undefined, true],
-])(
-  'accepting is offered only if latest is neither empty nor replaced: a backup with %s',
-  (_what, engines, expected) => {
-    const latest = backupOf(0, { contents: { entries: 4, mounts: 1, engines } });
-    expect(mayBeAccepted({ latest, doubts: [] })).toBe(expected);
-    expect(mayBeAccepted({ latest, doubts: [{ reason: 'Restored', message: '' }] })).toBe(false);
-  },
-);
+])('accepting is offered only if latest is neither empty nor replaced: a backup with %s', (_what, list, expected) => {
+  const latest = backupOf(0, { contents: list === undefined ? undefined : { entries: 4, engines: 1, list } });
+  expect(mayBeAccepted({ latest, doubts: [] })).toBe(expected);
+  expect(mayBeAccepted({ latest, doubts: [{ reason: 'Restored', message: '' }] })).toBe(false);
+});

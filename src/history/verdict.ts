@@ -3,11 +3,11 @@
  * two commands can disagree.
  */
 import { nameOf } from '../archive/backup-names.ts';
+import { wasTest } from './addresses.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { findStrangerDoubt, mayBeOfNamedServers } from './clones.ts';
-import { listedEngines } from './counts.ts';
-import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
+import { hasSecrets } from './counts.ts';
 import {
   type Break,
   type History,
@@ -78,10 +78,10 @@ export function evaluateLatest(history: History, query: LatestQuery): LatestVerd
     };
   const { before } = query;
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
-  const past = { ...history, backups: backups.map(withoutLegacyCounts) };
+  const past = { ...history, backups };
   const chosen = isChosenLater(history, latest, query) ? { ...query, accepted: latest.key } : query;
-  const lineage = findLineage({ ...history, backups }, latest, chosen);
-  const found = findBreaks(past, withoutLegacyCounts(latest), chosen);
+  const lineage = findLineage(past, latest, chosen);
+  const found = findBreaks(past, latest, chosen);
   const breaks = keepLosses(found, lineage.backups, history.periods).filter((each) => isOpenAt(each, query.now));
   const against = breaksAgainst(breaks, before === undefined ? lineage : findLineage(history, latest, chosen), latest);
   const restores = restoresAgainst(history, latest, query);
@@ -89,7 +89,7 @@ export function evaluateLatest(history: History, query: LatestQuery): LatestVerd
     ...doubtsOfRestores(history, latest, restores),
     ...doubtsOfBreaks(against, { newest: latest, lineage: lineage.backups }),
     ...doubtsOfStrangers(lineage, latest, against, query),
-    ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
+    ...doubtsOfOrigins(past, latest, chosen),
   ];
   return {
     latest,
@@ -120,13 +120,7 @@ function doubtsOfBreaks(against: readonly Break[], offered: OfferedBackup): Doub
  * and accepting it would hide the backup with the secrets.
  */
 export function mayBeAccepted({ latest, doubts }: Pick<LatestVerdict, 'latest' | 'doubts'>): boolean {
-  return latest !== undefined && !seemsEmpty(latest) && doubts.every(({ reason }) => reason !== 'Restored');
-}
-
-/** Whether a backup has only what a new server has: the engine `identity`, which has entries but no secrets. */
-export function seemsEmpty(backup: ListedBackup): boolean {
-  const engines = listedEngines(backup);
-  return engines !== undefined && engines.size <= 1 && engines.values().every(({ secrets }) => secrets === 0);
+  return latest !== undefined && hasSecrets(latest) !== false && doubts.every(({ reason }) => reason !== 'Restored');
 }
 
 /**

@@ -3,7 +3,7 @@ import type { BackupManifest } from '../manifest.ts';
 /** A manifest as a run writes it; `changes` replace its fields. */
 export function aManifest(changes: Partial<BackupManifest> = {}): BackupManifest {
   return {
-    version: 1,
+    version: 2,
     key: 'security/prod/20261218T030000.000Z-scheduled-56153d23.snap',
     kind: 'scheduled',
     bytes: 16_314,
@@ -15,7 +15,7 @@ export function aManifest(changes: Partial<BackupManifest> = {}): BackupManifest
     seal: { type: 'static', keyId: 'k1' },
     started: new Date('2026-12-18T03:00:00Z'),
     finished: new Date('2026-12-18T03:00:04Z'),
-    executor: '0.1.0',
+    executor: '0.7.0',
     provenBy: 'crc32',
     ...changes,
   };

@@ -78,6 +78,6 @@ async function readHold({ settings, sharedRepository, now, signal }: CommandInpu
   const query = { now: now(), origin: settings.origin, accepted: settings.acceptedBackup };
   const catalogue = await repository.list(signal);
   const verdict = evaluateLatest(catalogue, query);
-  const plan = await planOfHold(verdict, { ...query, repository, catalogue, policy: policyOf(settings), signal });
+  const plan = planOfHold(verdict, { ...query, repository, catalogue, policy: policyOf(settings), signal });
   return { latest: verdict.latest, hold: plan?.held ?? holdIn(verdict) };
 }

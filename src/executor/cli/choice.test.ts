@@ -85,7 +85,7 @@ test.each([
 ])('%j offers the latest backup of each cluster in the same way', async (args, start) => {
   using folder = new Folder();
   const first = folder.add(3, 'a:9 b:9');
-  const second = folder.add(2, 'c:3', { cluster: { ...aManifest().cluster, id: 'ffffffff-0000' } });
+  const second = folder.add(2, '', { cluster: { ...aManifest().cluster, id: 'ffffffff-0000' } });
   const { code, ids, commands, candidates, stderr } = await refusal(folder, ...args);
   expect([code, ids, stderr]).toEqual([2, [second.id, first.id], expect.stringContaining('latest can mean')]);
   expect(candidates[0]?.about).toContain('it has no secrets');

@@ -73,7 +73,7 @@ test.each<[string, Buffer | string, RegExp]>([
   ['GnuPG with a passphrase', beginning('8c0d0409'), /gpg -d/],
   ['GnuPG with a public key', beginning('85018c03'), /gpg -d/],
   ['OpenSSL', beginning('53616c7465645f5f'), /Decrypt it with OpenSSL/],
-  ['a manifest', JSON.stringify(aManifest({ version: 1, key: 'a' }), undefined, 2), /the manifest of a backup/],
+  ['a manifest', JSON.stringify(aManifest({ key: 'a' }), undefined, 2), /the manifest of a backup/],
 ])('%s is named for what it is', async (_what, content, named) => {
   const printed = await verify(content);
   expect(printed).toMatch(named);

@@ -51,7 +51,7 @@ test('latest is reported as refused if a restore has replaced its data, without 
 test('the newest backup that Vault made is named if OpenBao made others', async () => {
   const ofVault = [4, 3].map((hours) => ({ ...backup(hours * HOUR), product: 'vault' as const }));
   // The manifest of an earlier release has no product.
-  const earlier = { ...backup(2 * HOUR), openbao: { version: '1.14.8' } };
+  const earlier = { ...backup(2 * HOUR), version: 1 as never, openbao: { version: '1.14.8' } };
   const ofOpenBao = { ...backup(HOUR), product: 'openbao' as const };
   const named = (age: number): string => `${shortId(backup(age).key)} is the newest backup that Vault made`;
   expect(await list(storeWith(...ofVault, ofOpenBao))).toContain(named(3 * HOUR));
@@ -76,7 +76,7 @@ test('the table gives one reason for keeping a backup, and JSON gives all', asyn
     pinned: [shortId(pinned.key)],
     abandonedAfter: HOUR,
   };
-  const plan = await previewPlan({ ...viewer, repository, catalogue, policy, signal });
+  const plan = previewPlan({ ...viewer, repository, catalogue, policy, signal });
   const rows = listRows(catalogue, viewer, evaluateLatest(catalogue, viewer), plan);
   const year = NOW.toISOString().slice(0, 4);
   const month = NOW.toISOString().slice(0, 7);

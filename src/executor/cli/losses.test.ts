@@ -2,7 +2,6 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { type ExecutorReport, readReport } from '../../api/report.ts';
-import { contentsWith } from '../../history/testing/days.ts';
 import { execute } from '../testing/command-line.ts';
 import { Folder } from '../testing/folder.ts';
 import { describeRun } from './notify/message.ts';
@@ -20,12 +19,9 @@ const lossLines = (output: string): string[] =>
 
 test('an offer to accept names each lost engine once, with its kind, its size and the command that shows its path', async () => {
   using folder = new Folder();
-  const engines = 'other:90 branch:24:10:10 keys:4';
-  const lasting = { entries: 116, mounts: 3, engines: 'xkt2' };
-  const good = folder.add(2, '', { contents: { ...contentsWith(engines), lasting } });
-  const bad = folder.add(1, '', {
-    contents: { ...contentsWith('other:90'), lasting: { entries: 90, mounts: 1, engines: 'x' } },
-  });
+  const contents = { entries: 116, engines: 3, list: 'x:other:90 k:branch:24:10:10 t:keys:2' };
+  const good = folder.add(2, '', { contents });
+  const bad = folder.add(1, 'other:90');
   const { stdout } = await execute(['list', ...folder.flags]);
   expect(lossLines(stdout)).toEqual([
     `  - the KV 2 engine with 10 secrets (UUID branch), last in backup ${good.id}`,
@@ -146,7 +142,7 @@ test('advice begins with the newest backup that has an engine, and the offer nam
 test('an offer and a candidate say when a count is back', async () => {
   using folder = new Folder();
   folder.add(3, 'other:90 a:1 kv:16:4:8');
-  folder.add(2, 'other:90 kv:4');
+  folder.add(2, 'other:90 kv:0:0:0');
   folder.add(1, 'other:90 a:1 kv:12:4:4');
   const { held, verdict } = await listed(folder);
   const expected = [/^the earlier versions .* has 4 secrets again/, /^the earlier state .* has 1 entry again/];

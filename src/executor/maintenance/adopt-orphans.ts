@@ -1,5 +1,5 @@
 import { parseObjectKey } from '../../archive/keys.ts';
-import { ADOPTED, type BackupManifest, describeArchive } from '../../archive/manifest.ts';
+import { ADOPTED, type BackupManifest, describeArchive, MANIFEST_VERSION } from '../../archive/manifest.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { type Words, words } from '../../base/words.ts';
 import { isOtherLog } from '../../history/raft-log.ts';
@@ -68,7 +68,7 @@ async function describe(
   }
   const archive = await repository.verify(orphan.key, { signal });
   return {
-    version: 1,
+    version: MANIFEST_VERSION,
     key: orphan.key,
     kind: parts.kind,
     ...describeArchive(archive, made.seal.type),

@@ -174,11 +174,11 @@ export function isOnlyProtected({ code, cause }: Failure): boolean {
 }
 
 /**
- * Stores the periods, the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go by
- * these objects, so this precedes any deletion.
+ * Stores the periods and the open breaks, and removes the marks of breaks that have ended. Later runs go by these
+ * objects, so this precedes any deletion.
  */
 async function storeFindings(repository: Repository, checked: CheckedPlan, signal: AbortSignal): Promise<void> {
-  const { plan, catalogue, released, recounted } = checked;
+  const { plan, catalogue, released } = checked;
   const periods = plan.newPeriods?.filter(({ key }) => catalogue.modified.has(key)) ?? [];
   // Until a period is stored, only the backups show it, so none may be deleted.
   await storePeriods(repository, periods, signal).catch((error: unknown) => {
@@ -191,8 +191,6 @@ async function storeFindings(repository: Repository, checked: CheckedPlan, signa
     await repository.addSidecar(mark, JSON.stringify({ breaks: own.map(toStoredBreak) }), signal);
   }
   for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
-  for (const [key, { kind, contents }] of [...recounted].filter(([one]) => plan.keep.some((each) => each.key === one)))
-    await repository.addSidecar({ key, kind }, JSON.stringify(contents), signal);
 }
 
 /**

@@ -6,6 +6,7 @@ import { shortId } from '../../archive/short-id.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { Failure } from '../../base/failure.ts';
 import { latestBackup } from '../../history/latest.ts';
+import { contentsWith } from '../../history/testing/days.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { reportNewestBackups } from '../repository/inventory.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
@@ -326,7 +327,7 @@ test('while the newest backup seems to have lost data, nothing is deleted until 
   const days = [3, 2, 1, 0].map((age) => ({ ...backup(age * DAY), raft: { index: 100 - age, term: 3 } }));
   const [first, second, third, made] = days.map((each, day) => ({
     ...each,
-    contents: { entries: day < 2 ? 900 : 40, mounts: 1 },
+    contents: contentsWith('', day < 2 ? 900 : 40),
   })) as [BackupManifest, BackupManifest, BackupManifest, BackupManifest];
   const store = storeWith(first, second, third, made);
   await store.delete(first.key);

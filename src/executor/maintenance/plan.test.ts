@@ -5,6 +5,7 @@ import { type BackupManifest, describeArchive } from '../../archive/manifest.ts'
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
 import { Failure } from '../../base/failure.ts';
+import { contentsWith } from '../../history/testing/days.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -30,7 +31,7 @@ async function fill(
   for (const [at, engines] of lists.entries()) {
     const body = snapshot(10 + at, stateBytes);
     const described = describeArchive((await readState([body])).archive, 'static');
-    const contents = { entries: 900, mounts: 1, certificates: 0, engines };
+    const contents = { ...contentsWith(engines), entries: 900 };
     const manifest = { ...backup((lists.length - 1 - at) * DAY), ...described, contents };
     store.bucket.put(prefix + manifest.key, body, manifest.finished);
     store.bucket.put(prefix + manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);

@@ -12,7 +12,6 @@ import { holdIn } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
 import { noteWithoutLimit } from './endless-backups.ts';
 import { PlanChecks } from './plan-checks.ts';
-import { type Recount, Recounter, toRecount } from './recount.ts';
 
 /** What a retention plan is made from. */
 export interface Planning {
@@ -37,8 +36,6 @@ export interface CheckedPlan {
   readonly verified: string | undefined;
   /** What the plan was made from. */
   readonly catalogue: Catalogue;
-  /** New counts of backups of earlier releases, by key. */
-  readonly recounted: ReadonlyMap<string, Recount>;
   /** Keys of the marked backups whose loss was accepted, or whose period is over. */
   readonly released: readonly string[];
   /** The backup that the settings accept, if the store does not know that yet. */
@@ -65,19 +62,16 @@ export async function planMaintenance(planning: Planning): Promise<CheckedPlan> 
 /**
  * The plan that {@link planMaintenance} makes if all checks pass. It reads no snapshot, and must not be carried out.
  */
-export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
-  const recounter = new Recounter(planning.repository, planning.signal);
-  await recounter.load(planning.catalogue.backups);
-  const manifests = recounter.apply(planning.catalogue.backups);
-  return planOnce(planning, manifests, new Map()).plan;
+export function previewPlan(planning: Planning): RetentionPlan {
+  return planOnce(planning, new Map()).plan;
 }
 
 /**
  * Previews the plan if a verdict causes a hold. Only a plan knows of missing snapshots, which an acceptance gives up
  * too.
  */
-export async function planOfHold(verdict: LatestVerdict, planning: Planning): Promise<RetentionPlan | undefined> {
-  return holdIn(verdict) && (await previewPlan(planning));
+export function planOfHold(verdict: LatestVerdict, planning: Planning): RetentionPlan | undefined {
+  return holdIn(verdict) && previewPlan(planning);
 }
 
 /**
@@ -88,42 +82,26 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   const { repository, catalogue, policy, made, signal } = planning;
   const checks = new PlanChecks(repository, made, signal);
   const failedChecks = checks.failed;
-  const recounter = new Recounter(repository, signal);
-  await recounter.load(catalogue.backups);
   for (;;) {
-    const manifests = recounter.apply(catalogue.backups);
-    const { plan, verified } = planOnce(planning, manifests, failedChecks);
-    if (verified !== undefined) {
-      const backups = manifests.filter(({ key }) => !failedChecks.has(key));
-      const newest = { ...verified, stored: catalogue.modified.get(verified.key) };
-      if (await recounter.count(toRecount(plan, newest, { ...catalogue, backups }))) continue;
-      if (hasLimit(policy) && !(await checks.pass(plan, verified, olderThan(verified, backups)))) continue;
-    }
+    const { plan, verified } = planOnce(planning, failedChecks);
+    const sound = catalogue.backups.filter(({ key }) => !failedChecks.has(key));
+    if (verified && hasLimit(policy) && !(await checks.pass(plan, verified, olderThan(verified, sound)))) continue;
     const notes = [
       ...[...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`),
       ...noteWithoutLimit(policy),
     ];
     const released = releasedBy(plan, planning);
     const accepted = newlyAccepted(catalogue, planning.accepted, verified);
-    return {
-      plan,
-      catalogue: { ...catalogue, backups: recounter.withLastingCounts(catalogue.backups) },
-      accepted,
-      verified: verified?.key,
-      recounted: recounter.fresh,
-      released,
-      notes,
-    };
+    return { plan, catalogue, accepted, verified: verified?.key, released, notes };
   }
 }
 
 function planOnce(
   planning: Planning,
-  usable: readonly BackupManifest[],
   failedChecks: ReadonlyMap<string, Words>,
 ): { readonly plan: RetentionPlan; readonly verified: BackupManifest | undefined } {
   const { catalogue, policy, made, accepted, addresses, now } = planning;
-  const { withoutObject, modified, received, archived } = catalogue;
+  const { backups: usable, withoutObject, modified, received, archived } = catalogue;
   const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
   const marked = markedBackups(catalogue.unusable);
   const manifests = [...usable, ...marked];

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
-import { parseManifest } from '../../archive/manifest.ts';
 import { contentsWith, DAY_MS } from '../../history/testing/days.ts';
 import { startRecord } from '../operations/restore/records.ts';
+import { parseManifest } from '../repository/manifest-io.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';
 

@@ -1,6 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { acceptedKey, manifestKey } from '../../archive/keys.ts';
-import { parseManifest } from '../../archive/manifest.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Words } from '../../base/words.ts';
 import { contentsWith, DAY_MS } from '../../history/testing/days.ts';
@@ -8,6 +7,7 @@ import { runMaintenance } from '../maintenance/maintenance.ts';
 import { prune } from '../operations/prune/prune.ts';
 import { startRecord } from '../operations/restore/records.ts';
 import { addBackup, emptyStore, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
+import { parseManifest } from './manifest-io.ts';
 
 const { signal } = new AbortController();
 

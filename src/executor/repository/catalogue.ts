@@ -2,42 +2,21 @@
  * Turns the listing of a cluster's folder into a catalogue, by reading the manifests, records and marks. The catalogue
  * is the `History` that the rules in src/history/ work on, plus everything that is not a usable backup.
  */
-import type * as z from 'zod';
 import { about, nameOf } from '../../archive/backup-names.ts';
-import { acceptedBackup, endedKey, manifestKey, parsePeriodKey, restoreTime } from '../../archive/keys.ts';
-import { type BackupManifest, manifestSchema } from '../../archive/manifest.ts';
+import { manifestKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
-import { byKey, folderOf } from '../../base/paths.ts';
+import { byKey } from '../../base/paths.ts';
 import type { Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { addRestoresOfMarks, type Marks, replacedSchema } from '../../history/earlier-releases.ts';
-import {
-  type Acceptance,
-  type BreakMark,
-  type History,
-  type LossPeriod,
-  type PartialRestore,
-  type Past,
-  type Restore,
-  timeOfRestore,
-} from '../../history/history.ts';
-import {
-  acceptedSchema,
-  endedSchema,
-  keepSchema,
-  partialSchema,
-  periodBelow,
-  periodSchema,
-  restoreFromRecords,
-  startedSchema,
-  type StoredRecord,
-} from '../../history/records.ts';
+import type { History } from '../../history/history.ts';
 import type { Leftover } from '../../history/retention-holds.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import { type Listing, snapshotKeyOf } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
-import { type DamageMark, findDamageMark, RESTORE_MARKS, sidecarKey } from './sidecars.ts';
+import { type ReadJson, readPast } from './past.ts';
+import { type DamageMark, findDamageMark, sidecarKey } from './sidecars.ts';
 
 /** An object that is named like a backup, but cannot be restored as it is. */
 export interface Unusable {
@@ -110,8 +89,7 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const modified = new Map(received);
   const read = await readBackups(whole, source);
   for (const { key, stored } of read.backups) if (stored !== undefined) modified.set(key, stored);
-  const counted = await withLastingCounts(read.backups, listing, source.json);
-  const { usable: backups, marked } = splitMarked(counted, listing);
+  const { usable: backups, marked } = splitMarked(read.backups, listing);
   const failed = [...read.failed, ...marked];
   const unusable = [...failed, ...orphans.map(unusableOrphan), ...withoutObject.map(unusableLeftover)].sort(byKey);
   const invalid = failed.toSorted(byKey).map(({ failure }) => failure.words);
@@ -123,27 +101,6 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
     records: listing.records.map(({ key }) => key),
   };
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...past, ...times };
-}
-
-/**
- * Adds the lasting counts that retention has stored in sidecars to the backups of earlier releases. This happens here
- * so that every command compares the same counts.
- */
-async function withLastingCounts(
-  backups: readonly ListedBackup[],
-  { sidecars }: Listing,
-  json: ReadJson,
-): Promise<ListedBackup[]> {
-  const counted = new Map<string, ListedBackup['contents']>();
-  const lastingKey = ({ key }: ListedBackup): string => sidecarKey({ key, kind: 'lasting' });
-  await forEachConcurrently(
-    backups.filter((backup) => sidecars.has(lastingKey(backup))),
-    async (backup) => void counted.set(backup.key, await json(lastingKey(backup), manifestSchema.shape.contents)),
-  );
-  return backups.map((backup) => {
-    const contents = counted.get(backup.key);
-    return contents === undefined ? backup : { ...backup, contents };
-  });
 }
 
 function restoredTimes({ objects, snapshots }: Listing): Map<string, Date> {
@@ -265,77 +222,4 @@ function markedFailure(key: string): Failure {
 /** Returns the backups that are marked as damaged. Their manifests are still valid. */
 export function markedBackups(unusable: readonly Unusable[]): ListedBackup[] {
   return unusable.flatMap(({ backup }) => backup ?? []);
-}
-
-/** Reads the JSON in a small object. Returns undefined if the object is invalid, or cannot be read. */
-export type ReadJson = <T>(key: string, schema: z.ZodType<T>) => Promise<T | undefined>;
-
-type Read = <T>(key: string, schema: z.ZodType<T>) => Promise<StoredRecord<T> | undefined>;
-
-/** Reads the restores, acceptances and marks of breaks from the records and sidecars of a listing. */
-async function readPast(listing: Listing, backups: readonly ListedBackup[], json: ReadJson): Promise<Past> {
-  const read: Read = async (key, schema) => {
-    const received = listing.objects.get(key)?.modified;
-    return received && { key, received, content: await json(key, schema) };
-  };
-  const recorded: Restore[] = [];
-  const acceptances: Acceptance[] = [];
-  const earlier: Marks[] = [];
-  const marks: BreakMark[] = [];
-  const partialRestores: PartialRestore[] = [];
-  const periods: LossPeriod[] = [];
-  await forEachConcurrently(listing.records, async ({ key }) => {
-    periods.push(...(await readPeriod(key, read)));
-    partialRestores.push(...(await readPartialRestore(key, read)));
-    recorded.push(...(await readRestore(key, read)));
-    acceptances.push(...(await readAcceptance(key, read)));
-  });
-  const listed = new Map(backups.map((backup) => [backup.key, backup]));
-  await forEachConcurrently(new Set([...listing.sidecars].map(snapshotKeyOf)), async (key) => {
-    earlier.push({ ...(await readRestoreMarks(key, listing, read)), backup: listed.get(key) });
-    const keep = await read(sidecarKey({ key, kind: 'keep' }), keepSchema);
-    if (keep !== undefined) marks.push({ key, ...keep.content, ...(!listing.objects.has(key) && { isOrphan: true }) });
-  });
-  const restores = addRestoresOfMarks(recorded, earlier).sort(
-    (a, b) => timeOfRestore(a) - timeOfRestore(b) || (a.record < b.record ? -1 : 1),
-  );
-  return { restores, partialRestores, acceptances: acceptances.sort(byKey), marks: marks.sort(byKey), periods };
-}
-
-async function readRestore(key: string, read: Read): Promise<Restore[]> {
-  const time = key.endsWith('.started') ? restoreTime(key) : undefined;
-  const started = time && (await read(key, startedSchema));
-  const restore = time && started && restoreFromRecords(time, started, await read(endedKey(key), endedSchema));
-  return restore === undefined ? [] : [restore];
-}
-
-/** Reads the partial restore in a record, if it is such a record. A record that cannot be read ends no break. */
-async function readPartialRestore(record: string, read: Read): Promise<PartialRestore[]> {
-  const stored = record.endsWith('.partial') ? await read(record, partialSchema) : undefined;
-  return stored?.content === undefined ? [] : [{ ...stored.content, record, received: stored.received }];
-}
-
-/** Reads the acceptance in a record, if it is such a record. A record that cannot be read accepts nothing. */
-async function readAcceptance(record: string, read: Read): Promise<Acceptance[]> {
-  const key = acceptedBackup(record);
-  const content = key === undefined ? undefined : (await read(record, acceptedSchema))?.content;
-  return key === undefined || content === undefined ? [] : [{ key, origin: content.origin }];
-}
-
-/** Reads the period in a record, if it is such a record. Its name alone keeps the backup. */
-async function readPeriod(record: string, read: Read): Promise<LossPeriod[]> {
-  const named = parsePeriodKey(record);
-  if (named === undefined) return [];
-  const content = (await read(record, periodSchema))?.content;
-  return [content ? periodBelow(folderOf(record), { ...named, ...content }) : named];
-}
-
-async function readRestoreMarks(key: string, { objects }: Listing, read: Read): Promise<Marks> {
-  const replaced = await Promise.all(RESTORE_MARKS.map((kind) => read(sidecarKey({ key, kind }), replacedSchema)));
-  const restored = objects.get(sidecarKey({ key, kind: 'restored' }));
-  return {
-    key,
-    replaced: replaced.filter((mark) => mark !== undefined),
-    restored: restored && objects.has(key) ? { key: restored.key, received: restored.modified } : undefined,
-  };
 }

@@ -3,15 +3,39 @@ import * as z from 'zod';
 import { ArchiveVerifier } from '../../archive/archive.ts';
 import { about } from '../../archive/backup-names.ts';
 import { isSameBackup, manifestKey } from '../../archive/keys.ts';
-import { type BackupManifest, parseManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, MANIFEST_VERSION, manifestSchema } from '../../archive/manifest.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { words } from '../../base/words.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { readObjectText, type TextReader } from './small-objects.ts';
+import { convertManifest } from './version-1.ts';
 
 /** The timeout for writing a manifest. The write ignores a stop signal, since its snapshot is already stored. */
 const WRITE_TIMEOUT_MS = 20_000;
+
+const versionSchema = z.object({ version: z.int() }).catch({ version: 0 });
+
+/**
+ * A manifest from its text, in the present version.
+ * @param name the name of the manifest, for messages
+ * @throws {Failure} `not-a-backup` if it is not one, or has an unknown version
+ */
+export function parseManifest(text: string, name = 'manifest'): BackupManifest {
+  const value = convertManifest(parseJson(text));
+  const { version } = versionSchema.parse(value);
+  if (version > MANIFEST_VERSION) {
+    const problem = `has version ${version}, but this program only knows versions up to ${MANIFEST_VERSION}`;
+    throw new Failure('not-a-backup', about(name, problem), {
+      hint: 'It was written by a newer version of this program. Use that one, or a later one.',
+    });
+  }
+  const { data, error } = manifestSchema.safeParse(value);
+  if (data) return data;
+  const [issue] = error.issues;
+  const problem = issue?.path.length ? `${issue.path.join('.')}: ${issue.message}` : 'it is no JSON object';
+  throw new Failure('not-a-backup', about(name, `is not a backup manifest: ${problem}`));
+}
 
 /**
  * Reads the manifest of a backup, or returns undefined if there is none. The `key` of the result is always the given

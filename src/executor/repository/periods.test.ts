@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey, parsePeriodKey } from '../../archive/keys.ts';
-import { parseManifest } from '../../archive/manifest.ts';
 import { Failure } from '../../base/failure.ts';
 import { contentsWith, DAY_MS } from '../../history/testing/days.ts';
 import { runMaintenance } from '../maintenance/maintenance.ts';
 import { prune } from '../operations/prune/prune.ts';
 import { addBackup, ago, emptyStore, repositoryIn, snapshotsIn } from '../testing/backups.ts';
+import { parseManifest } from './manifest-io.ts';
 
 const { signal } = new AbortController();
 const ageOn = (day: number): number => (200 - day) * DAY_MS;

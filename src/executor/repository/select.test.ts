@@ -75,7 +75,7 @@ const DAMAGES: [string, FailureCode, (store: MemoryStore, manifest: BackupManife
   [
     'is of a newer format',
     'not-a-backup',
-    (store, each) => store.bucket.put(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 2 }))),
+    (store, each) => store.bucket.put(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 3 }))),
   ],
   ['has lost its manifest', 'not-a-backup', (store, { key }) => store.delete(manifestKey(key))],
   ['has lost its snapshot', 'object-missing', (store, { key }) => store.delete(key)],

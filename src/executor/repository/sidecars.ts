@@ -3,25 +3,19 @@
  * the backup's key with a suffix.
  */
 import type { ObjectInfo } from '../../stores/store.ts';
+import { FORMER_SIDECARS } from './version-1.ts';
 
 /**
  * The suffixes of sidecars, and what each says about its backup.
  * - `keep`: the backup is the last good one before a break. A listing shows this even after a lifecycle rule has
  *   archived the manifest.
- * - `replaced`, `replacing`, `revised`: a restore by 0.2.0 followed the backup.
  * - `restored`: the backup was restored. Only the time at which the store received this mark counts.
- * - `counts`: the backup's counts for each engine, which a manifest of an earlier release lacks.
- * - `lasting`: the backup's counts including the lasting ones. This is a separate suffix because `counts` also says
- *   that the backup is one of 0.1.0.
  * - `damaged`: the backup has failed a verification. Numbered findings may follow: see {@link findDamageMark}.
  */
-const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'restored', 'counts', 'lasting', 'damaged'] as const;
+const SIDECARS = ['keep', 'restored', 'damaged', ...FORMER_SIDECARS] as const;
 
 /** The source of a regular expression that matches the suffix of any sidecar, without its dot. */
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;
-
-/** The suffixes of the marks by which 0.2.0 records a restore. */
-export const RESTORE_MARKS = ['revised', 'replaced', 'replacing'] as const;
 
 /** One sidecar of the backup with this key. */
 export interface Sidecar {

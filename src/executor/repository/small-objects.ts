@@ -3,10 +3,8 @@ import { about } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 
-/**
- * The maximum size of a manifest or sidecar in bytes. A manifest has about 1 kB, so a much larger object is not one.
- */
-const MAX_MANIFEST = 64 * 1024;
+/** The maximum size of a manifest or sidecar in bytes. A manifest has about 1 kB, and with a full list 700 kB. */
+const MAX_MANIFEST = 2 ** 20;
 
 /** Reads the text of a manifest or sidecar, from the store or from a cache. */
 export type TextReader = (key: string, signal: AbortSignal) => Promise<string>;

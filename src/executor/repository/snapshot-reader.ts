@@ -8,11 +8,11 @@ import { foreignFile } from '../../archive/foreign-files.ts';
 import { GZIP_SIGNATURE } from '../../archive/gzip-header.ts';
 import { invalidSnapshot } from '../../archive/invalid-snapshot.ts';
 import { manifestKey } from '../../archive/keys.ts';
-import { parseManifest } from '../../archive/manifest.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { type Words, words } from '../../base/words.ts';
+import { parseManifest } from './manifest-io.ts';
 import type { Repository } from './repository.ts';
 import type { ResolvedBackup } from './select.ts';
 

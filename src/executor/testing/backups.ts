@@ -57,7 +57,7 @@ export async function addBackup(
 ): Promise<string> {
   const snapshot = Buffer.concat([...pack(snapshotFiles({ stateBytes: 64, index }), 1)]);
   const archive = describeArchive(await verifyStream(Readable.from([snapshot])), 'static');
-  const contents = { entries: 100, mounts: 0, engines: '' };
+  const contents = { entries: 64, engines: 0, list: '' };
   const manifest = { ...backup(age), ...archive, contents, ...changes };
   const key = manifest.key.replace(/scheduled-\w+/, `${manifest.kind}-${manifest.cluster.id.slice(0, 8)}`);
   const time = stored ?? manifest.finished;

@@ -1,6 +1,7 @@
 /** Histories of one KV engine, for tests of the search in backups. */
 import type { OpenedBackup } from '../../archive/opened-backup.ts';
 import type { Failure } from '../../base/failure.ts';
+import { contentsWith } from '../../history/testing/days.ts';
 import { sandboxBackup } from '../inspect/sandbox-backup.ts';
 import type { SearchInput } from '../operations/recover/search.ts';
 import { ago, backup } from './backups.ts';
@@ -80,7 +81,7 @@ export function historyOf(engines: readonly Engine[]): SearchInput & { keys: str
       id === undefined
         ? ''
         : ` ${id}:${3 + 2 * names.length}${names.length > 0 ? `:${names.length}:${names.length}` : ''}`;
-    return { ...backup(at * HOUR), contents: { entries: 0, mounts: 2, engines: `other:${at + 1}${own}` } };
+    return { ...backup(at * HOUR), contents: contentsWith(`other:${at + 1}${own}`) };
   });
   const keys = manifests.map(({ key }) => key);
   const opened: number[] = [];

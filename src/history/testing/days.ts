@@ -1,9 +1,10 @@
 /** Short histories for tests, with one backup a day. A backup is written as its list of engines, such as `a:9 b:90`. */
+import type { ManifestContents } from '../../archive/engine-list.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import type { BreakMark, LossPeriod, Past } from '../history.ts';
 import { type RetentionPlan } from '../retention.ts';
-import { type MarkedBackup, marksAfter, periodsAfter, planWithMarks, type RestoreMark } from './past.ts';
+import { type MarkedBackup, marksAfter, periodsAfter, planWithMarks, type ReplacedMark } from './past.ts';
 
 /** The length of a day. */
 export const DAY_MS = 24 * 3_600_000;
@@ -13,17 +14,16 @@ export const dayKey = (day: number): string => `ns/bao/${String(day).padStart(2,
 /** The backup of one day: its list of engines, or the fields in which it differs from the default manifest. */
 export type Day = string | Partial<MarkedBackup>;
 
-/** Returns the counts of a backup that has these engines and 36 other entries. */
-export function contentsWith(engines: string, certificates = 0): NonNullable<BackupManifest['contents']> {
-  const counts = engines
-    .split(' ')
-    .filter(Boolean)
-    .map((item) => Number(item.split(':')[1]));
+/**
+ * Returns the counts of a backup with these engines. Each is `<id>:<entries>`, for KV 2 with `:<secrets>:<versions>`.
+ * @param others the entries outside of engines
+ */
+export function contentsWith(engines: string, others = 0): ManifestContents {
+  const items = engines.split(' ').flatMap((item) => (item === '' ? [] : [item.split(':')]));
   return {
-    entries: counts.reduce((a, b) => a + b, 36 + certificates),
-    mounts: counts.length,
-    certificates,
-    engines,
+    entries: items.reduce((sum, [, entries]) => sum + Number(entries), others),
+    engines: items.length,
+    list: items.map((item) => [item.length > 2 ? 'k' : 'x', ...item].join(':')).join(' '),
   };
 }
 
@@ -84,12 +84,11 @@ export const attempt = (engines: string): Partial<MarkedBackup> => ({
   kind: 'pre-restore',
   contents: contentsWith(engines),
 });
-/** Returns a pre-restore backup with the mark by which 0.2.0 records that the backup of `day` was restored after it. */
-export const restore = (engines: string, day: number, more: Partial<RestoreMark> = {}): Partial<MarkedBackup> => ({
+/** Returns a pre-restore backup after which the backup of `day` was restored. */
+export const restore = (engines: string, day: number, more: Partial<ReplacedMark> = {}): Partial<MarkedBackup> => ({
   ...attempt(engines),
   replacedBy: {
     key: dayKey(day),
-    raftIndex: day,
     clusterId: aManifest().cluster.id,
     addresses: ['here'],
     proven: true,

@@ -1,6 +1,5 @@
 /** Builds histories and retention plans for tests, from backups that carry the marks of their restores. */
 import type { ListedBackup } from '../backup.ts';
-import { addRestoresOfMarks, type Replaced } from '../earlier-releases.ts';
 import {
   type BreakMark,
   EMPTY_PAST,
@@ -12,20 +11,30 @@ import {
 } from '../history.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from '../retention.ts';
 
-/** The mark by which 0.2.0 records a restore. */
-export type RestoreMark = Replaced & { readonly raftIndex?: number; readonly repeated?: boolean };
+/** A restore that followed a backup, and that may have been a test. */
+export interface ReplacedMark {
+  /** The key of the restored backup. */
+  readonly key: string;
+  readonly clusterId: string;
+  readonly addresses: readonly string[];
+  /** Whether the restore is confirmed. It then takes over, if it followed a pre-restore backup or changed the ID. */
+  readonly proven: boolean;
+  readonly time?: string | undefined;
+}
 
 /** A backup, with the mark of the restore that followed it. */
-export type MarkedBackup = ListedBackup & { readonly replacedBy?: RestoreMark | undefined };
+export type MarkedBackup = ListedBackup & { readonly replacedBy?: ReplacedMark | undefined };
 
 /** Returns the history of some backups, including the restores that their marks show. */
 export function historyWithMarks(backups: readonly MarkedBackup[], past: Partial<Past> = {}): History {
-  const marks = backups.map((backup) => {
-    const { key, replacedBy: content, finished, stored = finished } = backup;
-    const received = content?.time === undefined ? stored : new Date(content.time);
-    return { key, backup, replaced: content ? [{ key: `${key}.replaced`, received, content }] : [] };
+  const marked = backups.flatMap(({ key: beside, replacedBy, started, finished, stored = finished, ...backup }) => {
+    if (replacedBy === undefined) return [];
+    const { key: restored, clusterId, addresses, proven, time } = replacedBy;
+    const takesOver = proven && (backup.kind === 'pre-restore' || clusterId !== backup.cluster.id);
+    const times = { time: new Date(time ?? started), received: new Date(time ?? stored) };
+    return { record: beside, beside, restored, ...times, origin: backup.origin, takesOver, clusterId, addresses };
   });
-  const restores = addRestoresOfMarks(past.restores ?? [], marks).sort((a, b) => timeOfRestore(a) - timeOfRestore(b));
+  const restores = [...(past.restores ?? []), ...marked].sort((a, b) => timeOfRestore(a) - timeOfRestore(b));
   return { ...EMPTY_PAST, ...past, restores, backups };
 }
 

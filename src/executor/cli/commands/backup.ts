@@ -1,7 +1,7 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
-import { describeUnlisted } from '../../../archive/id-lists.ts';
+import { describeUnlisted } from '../../../archive/engine-list.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { joinWords, note, sentences, toned, warning, type Words, words } from '../../../base/words.ts';

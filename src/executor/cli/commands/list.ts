@@ -64,13 +64,13 @@ export const listCommand: Command = {
     };
     const changes = await repository.readChanges(now(), signal);
     const planning = { ...viewer, repository, catalogue, policy, signal };
-    const plan = hasRules(policy) ? await previewPlan(planning) : undefined;
+    const plan = hasRules(policy) ? previewPlan(planning) : undefined;
     const verdict = evaluateLatest(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
     const keptLosses = keptIn(verdict, plan);
     const notes = [
       ...listNotes(catalogue, viewer, verdict),
-      ...holdNote(verdict, plan ?? (await planOfHold(verdict, planning)), input),
+      ...holdNote(verdict, plan ?? planOfHold(verdict, planning), input),
       ...explainKeptLosses(keptLosses, verdict.latest, settings, input.flags),
       ...notesOnPlan(plan, policy),
       ...(await notesOnFolder(repository, catalogue, rows.length === 0 && settings.jobName === undefined, signal)),

@@ -2,7 +2,7 @@ import type { ReportedWaits } from '../../../api/report.ts';
 import type { TokenEnd } from '../../../api/token-end.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { type BackupKind, objectKey } from '../../../archive/keys.ts';
-import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
+import { type BackupManifest, describeArchive, MANIFEST_VERSION } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
 import type { OnBytes } from '../../../base/long-step.ts';
@@ -213,7 +213,7 @@ export async function storeBackup(
     signal,
   });
   const manifest: BackupManifest = {
-    version: 1,
+    version: MANIFEST_VERSION,
     key,
     kind,
     ...describeArchive(archive, seal.type),

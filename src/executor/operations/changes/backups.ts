@@ -2,8 +2,8 @@
 import type { UnreadBackup } from '../../../api/changes.ts';
 import { objectProblem } from '../../../archive/backup-names.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
+import { wasTest } from '../../../history/addresses.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import { wasTest } from '../../../history/earlier-releases.ts';
 import { isAfter, restoredKey, timeOfRestore } from '../../../history/history.ts';
 import { isFuture } from '../../../history/latest.ts';
 import { inOrder } from '../../../history/order.ts';

@@ -148,7 +148,7 @@ async function summarize(
     const changes = await repository.readChanges(now, signal);
     const inventory = summarizeBackups(catalogue, viewer, { changes, verdict });
     const planning = { ...viewer, repository, catalogue, signal };
-    const plan = hasLimit(policy) ? await previewPlan(planning) : undefined;
+    const plan = hasLimit(policy) ? previewPlan(planning) : undefined;
     const missingPin = pinFailure(policy.pinned ?? [], [...modified.keys()]);
     return {
       inventory,

@@ -12,7 +12,7 @@ import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { endMark } from '../verify/update-mark.ts';
 import { keyBelow } from './plan.ts';
-import { copySidecars, type Ends } from './records.ts';
+import { copyKeepMark, type Ends } from './records.ts';
 
 /** What a backup is copied with. */
 export interface Transfer extends Ends {
@@ -24,7 +24,7 @@ export interface Transfer extends Ends {
 class Unreadable extends Failure {}
 
 /**
- * Copies one backup: the snapshot, which is committed only after it was verified, then its sidecars, and its manifest
+ * Copies one backup: the snapshot, which is committed only after it was verified, then its mark, and its manifest
  * last. A snapshot that an interrupted run has left is verified instead.
  * @returns why this backup cannot be copied, or undefined if it was
  * @throws {Failure} if one of the stores fails
@@ -41,7 +41,7 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
     }
     // A mark is that of an earlier, damaged copy. The new copy has just been verified.
     if (to.sidecars.has(sidecarKey({ key, kind: 'damaged' }))) await endMark(destination, key, signal);
-    await copySidecars(transfer, backup);
+    await copyKeepMark(transfer, backup);
     return await finish(destination, manifest);
   } catch (error) {
     if (error instanceof Unreadable) return error;

@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { acceptedKey } from '../../../archive/keys.ts';
 import { shortId } from '../../../archive/short-id.ts';
+import { contentsWith } from '../../../history/testing/days.ts';
 import { selectBackup } from '../../repository/select.ts';
 import { addBackup, ago, emptyStore, LOCATION, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
@@ -219,7 +220,7 @@ test.each(['', '.json'])(
 test('a copy that gets only the backups of a rebuilt cluster fails until one is accepted', async () => {
   const { from, to, keys, copy } = await stores(1);
   const cluster = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
-  const contents = { entries: 100, mounts: 2, engines: 'kv:9 identity:3' };
+  const contents = contentsWith('kv:9', 55);
   const rebuilt = await addBackup(from, HOUR, 5, { cluster, contents });
   const manifest = await bytesOf(from, `${keys[0]}.json`);
   await from.delete(`${keys[0]}.json`);
@@ -407,7 +408,7 @@ test.each(['', '.json'])('the last backup of an earlier cluster without its .sna
 test.each([true, false])('a copy without limits ends a hold only if the data is back: %s', async (isBack) => {
   const { from, to, keys, copy } = await stores(1);
   const { id: clusterId } = (await repositoryIn(from).readManifest(keys[0], signal))?.cluster ?? {};
-  const lost = { contents: { entries: 10, mounts: 0, engines: '' } };
+  const lost = { contents: contentsWith('') };
   await addBackup(from, 5 * HOUR, 101, lost);
   from.bucket.put(`${keys[0]}.keep`, Buffer.from('held'));
   await copy();
@@ -420,7 +421,5 @@ test.each([true, false])('a copy without limits ends a hold only if the data is 
   await from.delete(`${keys[0]}.keep`);
   await addBackup(from, HOUR, 200, isBack ? {} : lost);
   expect((await copy()).deleted).toEqual([]);
-  expect(await warningsIn(to)).toEqual(
-    isBack ? [] : [expect.stringContaining(`the older ${shortId(keys[0])} has 100`)],
-  );
+  expect(await warningsIn(to)).toEqual(isBack ? [] : [expect.stringContaining(`the older ${shortId(keys[0])} has 64`)]);
 });

@@ -21,7 +21,7 @@ import { verifyMarked } from '../verify/stored.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
 import { notesOnCopy } from './notes.ts';
 import { type CopyPlanning, correctBackdatedTimes, keyBelow, wantedBackups } from './plan.ts';
-import { copyRecords, copySidecars, lacksSidecars } from './records.ts';
+import { copyKeepMark, copyRecords, lacksKeepMark } from './records.ts';
 import { type Copied, makeRoom, previewCopy, retainCopy, type Retained } from './retention.ts';
 
 /** What `copy` works with. */
@@ -218,8 +218,8 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   const offered = run.from.backups.filter(({ key }) => !leftOut.has(key));
   let wanted = wantedBackups(run, leftOut);
   const hasNewRecords = !dryRun && (await copyRecords(run, wanted));
-  const outdated = offered.filter((each) => isPresent(each) && lacksSidecars(run, each));
-  for (const backup of dryRun ? [] : outdated) await copySidecars(run, backup);
+  const outdated = offered.filter((each) => isPresent(each) && lacksKeepMark(run, each));
+  for (const backup of dryRun ? [] : outdated) await copyKeepMark(run, backup);
   // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or
   // not.
   const orphans = new Set(to.orphans.map(({ key }) => key));
@@ -284,7 +284,7 @@ function predecessorsInSource({ from, now, origin, accepted }: Run): readonly Li
 
 /**
  * The marked backups of the destination that may have been repaired, and those that would otherwise be reported as a
- * conflict. Earlier releases left the mark when they copied a backup again.
+ * conflict.
  */
 function dueMarkedInCopy({ from, to, prefix }: Pick<CopyPlanning, 'from' | 'to' | 'prefix'>): Unusable[] {
   const offered = new Set(from.backups.map(({ key }) => keyBelow(prefix, key)));

@@ -83,7 +83,7 @@ test('a restore from a copy that was behind counts after it has caught up, until
   const repository = repositoryIn(to);
   const policy = { maxCount: 1, abandonedAfter: HOUR };
   const catalogue = await repository.list(signal);
-  expect((await previewPlan({ repository, catalogue, policy, now: ago(0), signal })).delete).toEqual([]);
+  expect(previewPlan({ repository, catalogue, policy, now: ago(0), signal }).delete).toEqual([]);
   await addBackup(from, HOUR / 2, 202);
   expect((await copy({ maxCount: 1 })).deleted).toContain(keys[0]);
   expect(await warningsIn(to)).toEqual([]);

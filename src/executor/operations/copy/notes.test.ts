@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { contentsWith } from '../../../history/testing/days.ts';
 import { addBackup, ago, backup, NOW, repositoryIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores } from '../../testing/copies.ts';
 
@@ -34,7 +35,7 @@ test.each([
 test('a copy never advises accepting the backup of a cluster that was rebuilt empty', async () => {
   const { from, keys, copy } = await stores(1);
   const cluster = { id: 'bbbbbbbb-0000-0000-0000-000000000000', name: 'rebuilt' };
-  await addBackup(from, HOUR, 5, { cluster, contents: { entries: 20, mounts: 1, engines: 'identity:3' } });
+  await addBackup(from, HOUR, 5, { cluster, contents: contentsWith('') });
   await from.delete(`${keys[0]}.json`);
   expect((await copy()).skipped.get(keys[0])?.hint).toMatch(/Make it usable in the source\.$/);
 });

@@ -22,38 +22,24 @@ export interface Ends extends Pick<CopyPlanning, 'now' | 'origin'> {
   readonly signal: AbortSignal;
 }
 
-/** The sidecars that are about a backup's data, and so are true of its copy too. */
-const COPIED = ['keep', 'counts', 'lasting'] as const;
-
-/** Whether {@link copySidecars} has anything to write. */
-export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {
-  return missingKinds(ends, backup).length > 0;
+/** Whether the destination lacks a backup's mark `.keep`, the one sidecar that is true of its copy too. */
+export function lacksKeepMark({ destination, from, to }: Ends, { key }: ListedBackup): boolean {
+  const markOf = (backup: string): string => sidecarKey({ key: backup, kind: 'keep' });
+  return from.sidecars.has(markOf(key)) && !to.sidecars.has(markOf(keyBelow(destination.prefix, key)));
 }
 
-/**
- * Copies the sidecars of a backup that the destination lacks. A break is found after its last good backup may have been
- * copied.
- */
-export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<void> {
+/** Copies that mark if the destination lacks it. A break is found after its last good backup may have been copied. */
+export async function copyKeepMark(ends: Ends, backup: ListedBackup): Promise<void> {
   const { source, destination, signal } = ends;
+  if (!lacksKeepMark(ends, backup)) return;
+  const text = await source.readText(sidecarKey({ key: backup.key, kind: 'keep' }), signal).catch(ignoreGone);
   const key = keyBelow(destination.prefix, backup.key);
-  for (const kind of missingKinds(ends, backup)) {
-    const text = await source.readText(sidecarKey({ key: backup.key, kind }), signal).catch(ignoreGone);
-    if (text !== undefined) await destination.addSidecar({ key, kind }, text.trimEnd(), signal);
-  }
+  if (text !== undefined) await destination.addSidecar({ key, kind: 'keep' }, text.trimEnd(), signal);
 }
 
 /** For `catch`: ignores a sidecar or record that has been removed or archived since the listing. */
 function ignoreGone(error: unknown): undefined {
   if (!isDamage(error)) throw error;
-}
-
-function missingKinds({ destination, from, to }: Ends, { key }: ListedBackup): (typeof COPIED)[number][] {
-  return COPIED.filter(
-    (kind) =>
-      from.sidecars.has(sidecarKey({ key, kind })) &&
-      !to.sidecars.has(sidecarKey({ key: keyBelow(destination.prefix, key), kind })),
-  );
 }
 
 /**

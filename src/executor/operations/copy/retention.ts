@@ -49,11 +49,11 @@ export interface Copied {
  * What {@link retainCopy} would do once the backups are copied, if all checks pass. It reads no snapshot, and writes
  * nothing.
  */
-export async function previewCopy(run: Transfer & CopyPlanning, { wanted, copied }: Copied): Promise<Retained> {
+export function previewCopy(run: Transfer & CopyPlanning, { wanted, copied }: Copied): Retained {
   const { destination: repository, to } = run;
   const catalogue = afterCopying(run, new Set(copied));
   const made = madeIn(run, catalogue, copied);
-  const plan = await previewPlan({ ...run, repository, catalogue, ...(made && { made }) });
+  const plan = previewPlan({ ...run, repository, catalogue, ...(made && { made }) });
   const refusal = planRefusal(plan, PINS_OF_COPY);
   const kept = wantedKeys(run, wanted);
   const deleted = refusal ? [] : plan.delete.map(({ key }) => key).filter((key) => !kept.has(key));

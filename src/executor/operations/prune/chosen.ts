@@ -37,7 +37,7 @@ export async function deleteChosen(input: ChosenInput): Promise<ChosenResult> {
   // The safeguards of retention apply only with a limit. The choice then takes its place.
   const policy = { ...input.policy, maxCount: 1, ambiguousMaxAge: undefined, chosen };
   const catalogue = await repository.list(signal);
-  const preview = await previewPlan({ ...input, policy, catalogue });
+  const preview = previewPlan({ ...input, policy, catalogue });
   const refusal = refusalOf(preview, chosen, catalogue);
   if (refusal !== undefined) throw refusal;
   if (!input.dryRun) await input.ask([...chosen].sort());

@@ -5,6 +5,7 @@ import { type BackupManifest, describeArchive } from '../../../archive/manifest.
 import { pack, snapshotFiles } from '../../../archive/testing/generate.ts';
 import { readState } from '../../../archive/testing/read-state.ts';
 import { Failure } from '../../../base/failure.ts';
+import { contentsWith } from '../../../history/testing/days.ts';
 import { type MaintenanceResult, runMaintenance } from '../../maintenance/maintenance.ts';
 import { listObjects } from '../../repository/listing.ts';
 import { formatIndex, parseIndex } from '../../repository/manifest-index.ts';
@@ -36,7 +37,7 @@ class Bucket {
     engines = 'kv:9',
     { bytes, sha256, raft }: Pick<BackupManifest, 'bytes' | 'sha256' | 'raft'> = this.at(0),
   ): BackupManifest {
-    const contents = { entries: 900, mounts: 1, certificates: 0, engines };
+    const contents = { ...contentsWith(engines), entries: 900 };
     const manifest = { ...backup((9_000 - this.backups.length) * HOUR), bytes, sha256, raft, contents };
     this.store.bucket.put(manifest.key, SNAPSHOT, manifest.finished);
     this.store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);

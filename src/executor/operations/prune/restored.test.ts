@@ -20,7 +20,7 @@ async function alternativesIn(store: MemoryStore): Promise<unknown[]> {
 async function deletedIn(store: MemoryStore): Promise<string[]> {
   const repository = repositoryIn(store);
   const catalogue = await repository.list(signal);
-  const plan = await previewPlan({ repository, catalogue, policy, now: NOW, signal });
+  const plan = previewPlan({ repository, catalogue, policy, now: NOW, signal });
   return plan.delete.map((each) => each.key);
 }
 

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { backupName } from '../../../history/acceptance.ts';
+import { wasTest } from '../../../history/addresses.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import { wasTest } from '../../../history/earlier-releases.ts';
 import { type History, openRestores, type Restore, restoredKey, timeOfRestore } from '../../../history/history.ts';
 
 /** A restore that has discarded the data of a backup. */

@@ -1,5 +1,5 @@
 /** What manifests show about a secrets engine. They have its ID and its counts, but not its path, and no names. */
-import { type EngineCounts, MAX_LISTED_ENGINES, parseEngineList } from '../../../archive/engine-list.ts';
+import { type EngineCounts, readList } from '../../../archive/engine-list.ts';
 import { type BackupFacts, manifestIn } from '../../../archive/facts.ts';
 
 /**
@@ -10,8 +10,8 @@ const CHECKED = { next: 30, beforeLoss: 10 };
 
 /** The engines in a manifest by their short IDs; undefined if it does not list them all. */
 export function enginesIn(facts: BackupFacts): ReadonlyMap<string, EngineCounts> | undefined {
-  const engines = parseEngineList(manifestIn(facts)?.contents?.engines);
-  return engines !== undefined && engines.size < MAX_LISTED_ENGINES ? engines : undefined;
+  const { contents } = manifestIn(facts) ?? {};
+  return contents === undefined || contents.unlisted?.includes('engines') ? undefined : readList(contents).engines;
 }
 
 function countsOf(facts: BackupFacts, mountId: string | undefined): EngineCounts | undefined {

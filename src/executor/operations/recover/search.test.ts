@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { Random } from '../../../base/testing/oracle.ts';
+import { contentsWith } from '../../../history/testing/days.ts';
 import { doubtAboutFolder, flagsFor } from '../../../recovery/common/doubts.ts';
 import { requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { warningsAboutBackup } from '../../../recovery/common/other-backups.ts';
@@ -235,7 +236,7 @@ test.each([
 ])(
   'RECOVER-5: a pre-restore backup that %s is named if it may have the path, and is not opened',
   async (_what, engines, isNamed) => {
-    const contents = { entries: 0, mounts: 2, ...(engines && { engines }) };
+    const contents = engines ? contentsWith(engines) : undefined;
     const saved = { ...backup(HOUR / 2), kind: 'pre-restore', contents } as const;
     const history = historyOf([FULL]);
     const selector = { wanted: LATEST, now: ago(0), withoutManifest: false };

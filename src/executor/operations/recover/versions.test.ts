@@ -5,6 +5,7 @@ import { afterAll, expect, test } from '@jest/globals';
 import type { Found } from '../../../api/recovered-folder.ts';
 import { type OpenedBackup, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
+import { contentsWith } from '../../../history/testing/days.ts';
 import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { ago, backup } from '../../testing/backups.ts';
@@ -73,7 +74,7 @@ async function recover(given: readonly (State | string)[], options: Record<strin
   const states = given.map((each) => (typeof each === 'string' ? { versions: each } : each));
   const manifests = states.map(({ count = 1 }, at) => ({
     ...backup(at * HOUR),
-    contents: { entries: 0, mounts: 1, engines: `kv:9:${count}:9` },
+    contents: contentsWith(`kv:9:${count}:9`),
   }));
   const keys = manifests.map(({ key }) => key);
   const read: number[] = [];

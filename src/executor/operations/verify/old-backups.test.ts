@@ -6,6 +6,7 @@ import { readState } from '../../../archive/testing/read-state.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Words } from '../../../base/words.ts';
 import type { Limits } from '../../../history/retention-limits.ts';
+import { contentsWith } from '../../../history/testing/days.ts';
 import { type MaintenanceResult, runMaintenance } from '../../maintenance/maintenance.ts';
 import { neededSealKeys, summarizeBackups } from '../../repository/inventory.ts';
 import { LATEST, selectBackup } from '../../repository/select.ts';
@@ -36,7 +37,7 @@ class Bucket {
 
   add(described: Pick<BackupManifest, 'bytes' | 'sha256' | 'raft'>): BackupManifest {
     const { bytes, sha256, raft } = described;
-    const contents = { entries: 900, mounts: 1, engines: 'kv:9' };
+    const contents = contentsWith('kv:9', 900);
     const manifest = { ...backup((9_000 - this.backups.length) * HOUR), bytes, sha256, raft, contents };
     this.store.bucket.put(manifest.key, SNAPSHOT, manifest.finished);
     this.store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);

@@ -6,7 +6,6 @@ describe.each<[string, Day]>([
   ['not recorded', attempt('a:9')],
   ['not confirmed', restore('a:9', 0, { proven: false })],
   ['sent to another address', restore('a:9', 0, { addresses: ['alias'] })],
-  ['repeated', restore('a:9', 0, { repeated: true })],
 ])('the backup before a restore that was %s', (_what, first) => {
   const daysWith = (later: Day): Day[] => [
     from('here', ''),
@@ -17,7 +16,6 @@ describe.each<[string, Day]>([
 
   test.each<[string, Day]>([
     ['drills on other servers', restore('', 0, { addresses: ['scratch'] })],
-    ['further restores in a row', restore('', 0, { repeated: true })],
     ['other restores', restore('', 0)],
     ['failed restores', attempt('')],
   ])('is not displaced by %s', (_later, later) => {
