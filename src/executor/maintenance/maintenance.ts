@@ -20,7 +20,6 @@ import { formatManifest, readManifest } from '../repository/manifest-io.ts';
 import { toReportedVerdict } from '../repository/reported-verdict.ts';
 import type { Repository } from '../repository/repository.ts';
 import { Unlisted } from '../repository/unlisted.ts';
-import { noteUnlisted } from '../repository/unlisted-note.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { noteOnFirstBackup } from './endless-backups.ts';
@@ -137,7 +136,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     done.notes.push(...(await updateIndex(repository, catalogue, { deleted: done.deleted, hasAdded: true }, signal)));
     await step('listing', () => repository.requireStillListed(made.key, signal));
   }
-  if (failures[0]?.cause instanceof Unlisted) await noteUnlisted(repository, made.key, signal);
+  if (failures[0]?.cause instanceof Unlisted) await repository.noteUnlisted(made.key, signal);
   await step('abandoned uploads', async () => {
     const before = new Date(end.getTime() - policy.abandonedAfter);
     const { ended, finished } = await repository.abortStaleUploads(before, signal);

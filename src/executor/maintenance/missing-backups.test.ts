@@ -91,7 +91,7 @@ test('a run whose backup a later run has deleted leaves the rest to that one, wi
   expect(await snapshotsIn(store)).toEqual([old, later]);
 });
 
-test('latest refuses while the listing ends before a backup whose run has noticed that', async () => {
+test('every command is refused the catalogue while the listing ends before a backup whose run has noticed that', async () => {
   const store = emptyStore();
   const listed = await addBackup(store, DAY, 1);
   const list = store.bucket.listing.bind(store.bucket);
@@ -99,8 +99,11 @@ test('latest refuses while the listing ends before a backup whose run has notice
   expect((await backUp(store, HOUR)).failure?.code).toBe('backup-unusable');
   const latest = (before?: Date) =>
     selectBackup(repositoryIn(store), { wanted: LATEST, withoutManifest: false, now: NOW, before }, signal);
-  await expect(latest()).rejects.toThrow(`is newer than ${listed}, but the store does not list it`);
-  expect((await latest(ago(2 * HOUR))).key).toBe(listed);
+  const refusal = { code: 'store-failed', hint: expect.stringContaining(`that it lists is ${listed}`) };
+  for (const read of [() => repositoryIn(store).list(signal), latest, () => latest(ago(2 * HOUR))])
+    await expect(read()).rejects.toMatchObject(refusal);
+  const named = { wanted: listed, withoutManifest: false, now: NOW };
+  expect((await selectBackup(repositoryIn(store), named, signal)).key).toBe(listed);
   cut.mockRestore();
   expect((await latest()).key).not.toBe(listed);
 });

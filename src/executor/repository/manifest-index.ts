@@ -69,9 +69,12 @@ export class ManifestIndex {
   /** Reads the text of a manifest or sidecar from the index, or from the store if the index lacks it. */
   readonly read = async (key: string, signal: AbortSignal): Promise<string> => {
     const known = this.get(key);
-    if (known !== undefined) return known;
-    const text = unindent(await readObjectText(this.#store, key, signal));
-    this.set(key, text);
+    if (known !== undefined && isJson(known)) return known;
+    this.forget(key);
+    const text = await readObjectText(this.#store, key, signal);
+    // One wrong response of the store must not outlast this run.
+    if (isJson(text) && Buffer.byteLength(text) === this.#listing?.objects.get(key)?.bytes)
+      this.set(key, unindent(text));
     return text;
   };
 
@@ -174,6 +177,7 @@ export class ManifestIndex {
   }
 }
 
+const isJson = (text: string): boolean => parseJson(text) !== undefined;
 const unindent = (text: string): string => text.replace(/\n +/g, '\n');
 
 /**

@@ -21,6 +21,7 @@ import { type PermissionTests, permissionTests } from './permissions.ts';
 import { type Sidecar, sidecarKey } from './sidecars.ts';
 import { ignoreRefusal, readObjectText } from './small-objects.ts';
 import { findObjectShadowingPrefix, listUntilShown, type StoreFolder } from './unlisted.ts';
+import { noteUnlisted, readUnlistedNote, requireWholeListing } from './unlisted-note.ts';
 
 /**
  * How much of a snapshot {@link Repository.check} reads. `full` reads all of it, and `start` only its start.
@@ -204,6 +205,7 @@ export class Repository implements AsyncDisposable {
    * Lists the backups. Manifests come from the index where it has them, but the newest is always read from the store.
    * @param stored the key of a backup that was just stored, which the listing has to show
    * @throws {Unlisted} if the listing lacks that backup
+   * @throws {Failure} `store-failed` if it lacks one that an earlier run has noted
    */
   async list(signal: AbortSignal, stored?: string): Promise<Catalogue> {
     if (this.#kept === undefined || stored !== undefined) return this.#readCatalogue(signal, stored);
@@ -223,7 +225,10 @@ export class Repository implements AsyncDisposable {
   }
 
   async #readCatalogue(signal: AbortSignal, stored?: string): Promise<Catalogue> {
-    const listing = await this.#list(signal, stored);
+    const noted = readUnlistedNote(this.#folder, signal);
+    // The note is read beside the listing, whose error says more.
+    const [listing] = await Promise.all([this.#list(signal, stored), noted.catch(() => undefined)]);
+    await requireWholeListing(this.#folder, listing, await noted, signal);
     const newest = listing.manifests.slice(-1).map(({ key }) => key);
     await this.#index.confirm(newest, signal);
     const catalogue = await readCatalogue(listing, {
@@ -257,6 +262,11 @@ export class Repository implements AsyncDisposable {
    */
   async requireStillListed(key: string, signal: AbortSignal): Promise<void> {
     if (this.#store.versions?.isSeen === true) await listUntilShown(this.#folder, key, signal);
+  }
+
+  /** Notes that the store does not list a backup, so that no later run trusts its listing. Never rejects. */
+  noteUnlisted(key: string, signal: AbortSignal): Promise<void> {
+    return noteUnlisted(this.#folder, key, signal);
   }
 
   /**

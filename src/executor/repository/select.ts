@@ -28,7 +28,6 @@ import { ambiguousMessage, latestOfEach, offerToAccept, unusablePredecessorNote 
 import { LatestRefused, toReportedVerdict } from './reported-verdict.ts';
 import type { Repository } from './repository.ts';
 import { hintForEmpty } from './unlisted.ts';
-import { requireWholeListing } from './unlisted-note.ts';
 import { type BackupHistory, futureBackups, mayBeRunning, newerUnusable, unusableOnWayBack } from './unusable.ts';
 
 /** The word that stands for the newest backup of a cluster. */
@@ -92,7 +91,6 @@ export async function selectBackup(
     history,
     await withServers(history, selector),
   );
-  await requireWholeListing(repository, history, { selected: manifest.key, before: selector.before }, signal);
   const { overwritten } = await repository.readChanges(selector.now, signal);
   if (overwritten !== undefined) selector.warn?.(overwrittenMessage(overwritten));
   const [newer] = skipped;

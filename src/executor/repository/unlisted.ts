@@ -17,7 +17,7 @@ import { type Listing, listObjects } from './listing.ts';
 export class Unlisted extends Failure {
   constructor(key: string, cause: string, hint: Words) {
     super('store-failed', about(key, `is stored, but the store does not list it${cause}`), {
-      hint: words`Until it does, latest and copies miss new backups. ${hint}`,
+      hint: words`Until it does, commands that need the list refuse it. ${hint}`,
     });
   }
 }

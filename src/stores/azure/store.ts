@@ -13,7 +13,7 @@ import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { field, words } from '../../base/words.ts';
-import { MEANINGS } from '../common/failure.ts';
+import { incompleteList, LIST_PROBLEMS, MEANINGS } from '../common/failure.ts';
 import { Requests } from '../common/requests.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
@@ -211,6 +211,9 @@ export class AzureStore implements ObjectStore {
         { signal },
         async () => (await blobs.byPage(position).next()).value as Page,
       );
+      if (!isWholePage(page._response.bodyAsText)) throw incompleteList(this.#requests.uriOf(), LIST_PROBLEMS.notAList);
+      if (continuationToken && page.continuationToken === continuationToken)
+        throw incompleteList(this.#requests.uriOf(), LIST_PROBLEMS.noNextPage);
       for (const { name, properties } of page.segment.blobItems) {
         yield { key: name, bytes: properties.contentLength ?? 0, modified: properties.lastModified };
       }
@@ -291,4 +294,9 @@ async function* bodyOf({ readableStreamBody }: BlobDownloadResponseParsed): Asyn
   } catch (cause) {
     throw Object.assign(new Error(messageOf(cause), { cause }), { code: 'ECONNRESET' });
   }
+}
+
+/** Whether a response has the root element of a list, its marker, and its end. The SDK reads any text as a list. */
+function isWholePage(xml = ''): boolean {
+  return /<EnumerationResults[\s>]/.test(xml) && xml.includes('<NextMarker') && /<\/EnumerationResults>\s*$/.test(xml);
 }

@@ -60,6 +60,22 @@ export const MEANINGS = {
   },
 } as const satisfies Record<string, Meaning>;
 
+/**
+ * The error for a response to a listing that is no list, or not all of it. Such a list would hide the newest backups.
+ * @param subject the bucket
+ */
+export function incompleteList(subject: string, problem: string, more: Words = ''): Failure {
+  return new Failure('store-failed', `${subject}: ${problem}`, {
+    hint: words`Check ${field('target.endpoint')} and any proxy in between.${more}`,
+  });
+}
+
+/** The problems of {@link incompleteList}. */
+export const LIST_PROBLEMS = {
+  notAList: 'the response is not a whole list of objects',
+  noNextPage: 'the list of objects is truncated, and the store does not name its next page',
+} as const;
+
 /** An error response of a store. */
 export interface ErrorResponse {
   readonly status: number;

@@ -6,7 +6,7 @@ import { crc32c } from '../../base/crc32c.ts';
 import { Failure } from '../../base/failure.ts';
 import { field, words } from '../../base/words.ts';
 import { encodeCrc } from '../common/checksum.ts';
-import { MEANINGS } from '../common/failure.ts';
+import { incompleteList, LIST_PROBLEMS, MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
 import type { ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
@@ -15,6 +15,11 @@ import { identityFor } from './credentials.ts';
 import { isObjectExisting } from './failure.ts';
 import { protectionIn } from './protection.ts';
 import { GcsUpload } from './upload.ts';
+
+/** The response to a request for a list. */
+interface Listed {
+  readonly data: { readonly kind?: string } | null;
+}
 
 /** All chunks of a resumable upload but the last must be a multiple of this. */
 const CHUNK_UNIT = 256 * 1024;
@@ -104,13 +109,17 @@ export class GcsStore implements ObjectStore {
 
   async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
     const bucket = this.#requests.bucket(signal);
-    const fields = 'items(name,size,timeCreated),nextPageToken';
+    const fields = 'kind,items(name,size,timeCreated),nextPageToken';
     let query: GetFilesOptions | null = { prefix, fields, autoPaginate: false };
     do {
       const page = (): Promise<unknown> => bucket.getFiles(query ?? {});
       const response = await this.#requests.run({ permission: 'storage.objects.list', signal }, page);
       // Contrary to its types, where fields are named objects come unchanged, and null follows the last page.
-      const [objects, next] = response as [readonly GcsObject[], GetFilesOptions | null];
+      const [objects, next, { data }] = response as [readonly GcsObject[], GetFilesOptions | null, Listed];
+      // Without its kind, any JSON would pass for an empty list.
+      if (data?.kind !== 'storage#objects') throw incompleteList(this.#requests.uriOf(), LIST_PROBLEMS.notAList);
+      if (next && next.pageToken === query.pageToken)
+        throw incompleteList(this.#requests.uriOf(), LIST_PROBLEMS.noNextPage);
       for (const object of objects) yield infoOf(object);
       query = next;
     } while (query);

@@ -15,8 +15,7 @@ import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
-import { field, words } from '../../base/words.ts';
-import { MEANINGS } from '../common/failure.ts';
+import { incompleteList, LIST_PROBLEMS, MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
@@ -242,19 +241,17 @@ export class S3Store implements ObjectStore {
    */
   #nextToken(page: ListObjectsV2CommandOutput, previous: string | undefined): string | undefined {
     const { IsTruncated, Name, KeyCount, Contents, NextContinuationToken: next } = page;
-    if ([IsTruncated, Name, KeyCount, Contents].every((field) => field === undefined)) {
-      throw this.#badList('the response is not a list of objects');
+    if (Name !== this.#requests.bucket && [IsTruncated, KeyCount, Contents].every((field) => field === undefined)) {
+      throw this.#badList(LIST_PROBLEMS.notAList);
     }
     if (next ? next === previous : IsTruncated) {
-      throw this.#badList('the list of objects is truncated, and the store does not name its next page');
+      throw this.#badList(LIST_PROBLEMS.noNextPage);
     }
     return next;
   }
 
   #badList(problem: string): Failure {
-    return new Failure('store-failed', `${this.#requests.uriOf()}: ${problem}`, {
-      hint: words`Check ${field('target.endpoint')} and any proxy in between. The store has to support ListObjectsV2.`,
-    });
+    return incompleteList(this.#requests.uriOf(), problem, ' The store has to support ListObjectsV2.');
   }
 
   /**

@@ -1,6 +1,7 @@
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
-import { clusterPrefix, indexKey, manifestKey } from '../../../archive/keys.ts';
+import { clusterPrefix, indexKey, manifestKey, unlistedKey } from '../../../archive/keys.ts';
 import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../../archive/testing/generate.ts';
 import { readState } from '../../../archive/testing/read-state.ts';
@@ -86,6 +87,19 @@ class Bucket {
   }
 }
 
+test('an empty response for a manifest does not reach the index', async () => {
+  const bucket = await Bucket.with(9);
+  const read = bucket.store.read.bind(bucket.store);
+  const empty = jest
+    .spyOn(bucket.store, 'read')
+    .mockImplementation((key) =>
+      key === manifestKey(bucket.at(2).key) ? Promise.resolve({ bytes: 0, chunks: Readable.from([]) }) : read(key),
+    );
+  expect((await bucket.backUp()).notes).toHaveLength(1);
+  empty.mockRestore();
+  expect([await bucket.indexes(), (await bucket.backUp()).notes]).toEqual([[indexKey(PREFIX, 1)], []]);
+});
+
 /** Requests that are allowed for the upload of a small snapshot and its manifest. */
 const UPLOAD = 7;
 
@@ -136,7 +150,9 @@ test('100,000 foreign objects are neither kept in memory nor touched', async () 
   const { deleted, adopted, notes } = await bucket.backUp(2);
   expect([deleted, adopted, notes]).toEqual([[bucket.at(0).key], [], []]);
   const own = [PREFIX, ...bucket.backups.flatMap(({ key }) => [key, manifestKey(key), `${key}.restored`])];
-  expect(bucket.store.requests.filter((request) => !own.includes(request.split(' ')[1] ?? ''))).toEqual([]);
+  expect(bucket.store.requests.filter((request) => !own.includes(request.split(' ')[1] ?? ''))).toEqual([
+    `read ${unlistedKey(PREFIX)}`,
+  ]);
   expect((await listObjects(bucket.store, PREFIX, signal)).objects.size).toBe(4);
 });
 
