@@ -4,13 +4,19 @@ import type { ClusterStatus } from '../api/cluster/status.ts';
 import type { UpgradeRehearsalStatus } from '../api/cluster/upgrade.ts';
 import type { Condition } from '../api/condition.ts';
 import type { Reason } from '../api/reasons.ts';
-import { backupForVersion, type VersionBackup } from '../api/version-backups.ts';
+import {
+  backupForVersion,
+  choicesOfWayBack,
+  LOST_BY_ROLLING_BACK,
+  type VersionBackup,
+} from '../api/version-backups.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { isOlder } from '../base/version.ts';
+import { namedCandidate } from '../health/candidates.ts';
 import { describeOtherTag } from '../model/image-version.ts';
 import { shownSpecOf, shownVersionOf } from '../model/shown-spec.ts';
 import { action } from './actions.ts';
-import type { Advice } from './advice.ts';
+import type { Advice, Offer } from './advice.ts';
 import { conditionOf, type Subject } from './subject.ts';
 
 /** The differences that the rehearsal of an upgrade has found, and the two ways on. */
@@ -41,6 +47,15 @@ export function wayBackTo(version: string, { backup, upgrade }: ClusterStatus): 
   return backupForVersion(backup?.versions ?? (from && snapshot ? [{ version: from, key: snapshot }] : []), version);
 }
 
+/** The backups to choose from for a roll-back, each with its command. */
+export function offerWayBack(cluster: string, wayBack: VersionBackup, skipBackup: boolean): Offer {
+  const candidates = choicesOfWayBack(wayBack).map(({ key, about }) => ({
+    ...namedCandidate(key, about, { loses: [LOST_BY_ROLLING_BACK] }),
+    action: action('rollBack', { cluster, backup: nameOf(key), skipBackup }),
+  }));
+  return { candidates };
+}
+
 /**
  * Why a version is refused, and the way back to it. `writer` is the version that has written the data, and `wanted` is
  * the older version of the spec. A cluster that `isDown` cannot be backed up first.
@@ -62,13 +77,20 @@ export function adviceOnDowngrade(
     `${field}: the data was written by OpenBao ${writer}, and ${wanted} may not be able to read it. ` +
     `${fix} ${writer} or later`;
   if (status.backup === undefined) return { says: `${refusal}. There is no backup to go back to`, actions: [] };
-  const { key, version } = wayBackTo(wanted, status) ?? {};
-  if (key === undefined) {
+  const wayBack = wayBackTo(wanted, status);
+  if (wayBack === undefined) {
     return {
       says: `${refusal}. No backup of ${wanted} is known. If there is one from before the upgrade, go back to it`,
       actions: [action('listBackups', { cluster }), action('rollBack', { cluster, backup: 'ID', skipBackup: isDown })],
     };
   }
+  const { key, version, doubt } = wayBack;
+  if (doubt !== undefined)
+    return {
+      says: `${refusal}. Or choose a backup to go back to`,
+      offer: offerWayBack(cluster, wayBack, isDown),
+      actions: [],
+    };
   return {
     says: `${refusal}. Or go back to ${key}, the newest backup of ${version}`,
     actions: [action('rollBack', { cluster, backup: nameOf(key), skipBackup: isDown })],

@@ -2,6 +2,7 @@ import type { ClusterStatus } from '../api/cluster/status.ts';
 import type { ReportedBackup, ReportedResult } from '../api/report.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import { acceptsBackup } from '../history/acceptance.ts';
+import { canBeLatest } from '../history/backup.ts';
 import { sealKeyFields } from '../seal-keys/needed.ts';
 import { earlierTargetsOf } from './earlier-targets.ts';
 import type { Cause } from './job-failure.ts';
@@ -79,7 +80,7 @@ export function afterRun(before: BackupStatus, outcome: JobOutcome, target: stri
     ...(report?.backup &&
       outcome.target === target && {
         ...listingFields(before, outcome),
-        lastSuccess: madeOf(report.backup),
+        ...(canBeLatest(report.backup) && { lastSuccess: madeOf(report.backup) }),
         ...warningsIn(report),
       }),
     ...(failure && { lastFailure: { time: ended.toISOString(), job, ...causeFields(failure) } }),
@@ -121,7 +122,7 @@ function listedIn(before: BackupStatus, report: ReportedResult, origin: string):
   const own = report.recent?.find((backup) => backup.origin === origin);
   const predecessor = predecessorIn(report);
   // The run that made a backup reports more about it than a listing does.
-  const isNew = own !== undefined && own.key !== before.lastSuccess?.key;
+  const isNew = own !== undefined && canBeLatest(own) && own.key !== before.lastSuccess?.key;
   // A listing reports only lost engines, so it does not end a hold that the cluster's own run has found.
   const isJudged = report.verdict !== undefined && (own === undefined || report.held !== undefined);
   const held = isJudged && { retentionHeld: retentionHeldIn(report) };
@@ -138,7 +139,7 @@ export function withoutBackups(status: BackupStatus, keys: readonly string[]): B
   const latest = status.lastSuccess?.key;
   if (latest === undefined || !keys.includes(latest)) return { ...status, recent };
   const { clusterId } = parseObjectKey(latest) ?? {};
-  return { ...status, recent, lastSuccess: recent?.find(({ key }) => isOfCluster(key, clusterId)) };
+  return { ...status, recent, lastSuccess: regularBackups({ recent }).find(({ key }) => isOfCluster(key, clusterId)) };
 }
 
 /** Whether a backup is of an OpenBao: its name has the start of the cluster ID. */
@@ -213,8 +214,8 @@ export function withReplacedServers(
 }
 
 /** Whether a restore has brought another cluster's data, of which no backup has been made since. */
-function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefined): boolean {
-  return lastSuccess?.kind === 'pre-restore' && isOfOtherCluster(lastSuccess.key, clusterId);
+function wasReplaced({ recent: [newest] = [] }: BackupStatus, clusterId: string | undefined): boolean {
+  return newest?.kind === 'pre-restore' && isOfOtherCluster(newest.key, clusterId);
 }
 
 /** Name of the latest backup, unless the predecessor has made it. */
@@ -246,9 +247,21 @@ export function withoutSettled(
  * @param clusterId OpenBao's own ID of the cluster, which is part of the data
  */
 export function withEarlierBackup(status: BackupStatus, clusterId: string | undefined): BackupStatus {
-  const [newest] = status.recent ?? [];
+  const [newest] = regularBackups(status);
   if (status.lastSuccess !== undefined || newest === undefined || clusterId === undefined) return status;
   return isOfCluster(newest.key, clusterId) ? { ...status, lastSuccess: newest } : status;
+}
+
+/**
+ * The status whose `lastSuccess` has the data that the cluster has now: after a restore, the last backup can be of the
+ * replaced cluster. While a predecessor is reported, it is still open which of the two is the cluster.
+ * @param clusterId OpenBao's own ID of the cluster
+ */
+export function withOwnSuccess(status: BackupStatus, clusterId: string | undefined): BackupStatus {
+  const { lastSuccess, predecessor } = status;
+  if (lastSuccess === undefined || predecessor !== undefined) return status;
+  if (canBeLatest(lastSuccess) && !isOfOtherCluster(lastSuccess.key, clusterId)) return status;
+  return { ...status, lastSuccess: regularBackups(status).find(({ key }) => isOfCluster(key, clusterId)) };
 }
 
 /** Whether the latest backup was made before the cluster started with the data of an older one. */
@@ -281,7 +294,7 @@ function listingFields(before: BackupStatus, { report, target, ended }: JobOutco
 }
 
 function versionsIn({ versions, newest = '' }: NonNullable<ReportedResult['inventory']>): BackupStatus['versions'] {
-  return versions?.map(({ version, key = newest }) => ({ version, key }));
+  return versions?.map(({ key = newest, ...rest }) => ({ ...rest, key }));
 }
 
 /**

@@ -158,9 +158,9 @@ function damagedIn({ report, failure }: JobOutcome, latest: BackupStatus['lastSu
 export function vanishedInRun(before: BackupStatus, { report, target }: JobOutcome): number {
   const { backup, inventory } = report ?? {};
   if (backup === undefined || inventory?.deleted === undefined || target !== before.target) return 0;
-  const { count, lastSuccess } = before;
+  const { count, lastSuccess, recent: [newest] = [] } = before;
   // Of runs that overlap, the one that ends last may have listed first.
-  if (count === undefined || (lastSuccess !== undefined && lastSuccess.time >= backup.finished)) return 0;
+  if (count === undefined || [lastSuccess, newest].some((known) => known && known.time >= backup.finished)) return 0;
   return Math.max(0, count + 1 - inventory.deleted - inventory.count);
 }
 

@@ -15,7 +15,7 @@ export type ListedBackup = BackupManifest & {
  * Whether a backup can be `latest`; other comments call such a backup eligible. A pre-restore backup is not eligible,
  * because it has data that was replaced on purpose, or comes from other servers.
  */
-export function canBeLatest({ kind }: Pick<BackupManifest, 'kind'>): boolean {
+export function canBeLatest({ kind }: { readonly kind: string }): boolean {
   return kind !== 'pre-restore';
 }
 

@@ -6,7 +6,6 @@ import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type Break, type History, startOfBackup } from './history.ts';
 import { type Lineage, sinceTakeOver, type TakeOver } from './lineage.ts';
-import { isBackToVault } from './products.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 
 /**
@@ -139,6 +138,13 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
   const message =
     `is of other servers than ${nameOf(earlier.key)}. ` + 'One of them is of a clone, or the servers were built again';
   return identityBreak('OtherServers', earlier.key, later.key, message);
+}
+
+/** Whether Vault has made a backup after OpenBao. A manifest without a version or members may be of either. */
+function isBackToVault({ product, openbao, raft }: ListedBackup, later: ListedBackup): boolean {
+  return (
+    later.product === 'vault' && product !== 'vault' && openbao.version !== undefined && raft.members !== undefined
+  );
 }
 
 /**

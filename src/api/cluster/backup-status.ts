@@ -164,7 +164,9 @@ export const backupStatusSchema = z.object({
     .optional()
     .describe('The last three earlier targets that had backups, newest first, as they were when the target changed.'),
   lastAttemptTime: time.optional().describe('When the last run ended, successfully or not.'),
-  lastSuccess: backupMade.optional().describe('Latest verified backup.'),
+  lastSuccess: backupMade
+    .optional()
+    .describe('Latest verified backup of the present data. It is never a pre-restore backup.'),
   memberSet: z
     .object({
       members: z.array(z.string()).describe('Their names.'),

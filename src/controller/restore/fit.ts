@@ -1,6 +1,6 @@
 import { commandOf } from '../../advice/actions.ts';
 import { restoreOffer } from '../../advice/choices.ts';
-import { backupForVersion } from '../../api/version-backups.ts';
+import { backupForVersion, choicesOfWayBack } from '../../api/version-backups.ts';
 import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
 import { type BackupSide, type Fit, fitOf, type Misfit } from '../../archive/fit.ts';
 import { withoutStop } from '../../base/failure.ts';
@@ -59,11 +59,12 @@ function whyTooLarge({ job, volumeSize, cluster = '' }: RestoreObservation): str
 function earlierBackup({ job, servers: { version = '' } = {}, restore }: RestoreObservation): string {
   const earlier = backupForVersion(job?.outcome?.report?.verified?.earlierVersions, version);
   if (earlier === undefined) return '';
-  const [offered] = restoreOffer({ candidates: [namedCandidate(earlier.key, '')] }, restore).candidates;
-  const way = offered?.action
-    ? `run \`${commandOf(offered.action, [`--namespace=${restore.metadata.namespace}`])}\``
-    : 'name it in spec.source.key';
-  return ` Or go back to ${earlier.key}, the newest backup of ${earlier.version}: ${way}`;
+  const candidates = choicesOfWayBack(earlier).map(({ key, about }) => namedCandidate(key, about));
+  const ways = restoreOffer({ candidates }, restore).candidates.map(({ key, about, action }) => {
+    const command = action && commandOf(action, [`--namespace=${restore.metadata.namespace}`]);
+    return ` Or go back to ${key}, ${about}: ${command ? `run \`${command}\`` : 'name it in spec.source.key'}`;
+  });
+  return ways.join('.');
 }
 
 /** All that `force` gives up, as the continuation of a message. */

@@ -208,10 +208,11 @@ function describeRest(
   const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
   const rest = { ...catalogue, backups: left, unusable };
   const query = { now, origin: made.origin, accepted, addresses };
-  const inventory = summarizeBackups(rest, query, { made, changes });
   // A restore runs on another machine, so the verdict goes by the store's clock and not by this one's.
   const byStore = { ...query, now: catalogue.lastModified };
-  const verdict = toReportedVerdict(rest, byStore, evaluateLatest(rest, byStore));
+  const evaluated = evaluateLatest(rest, byStore);
+  const inventory = summarizeBackups(rest, query, { made, changes, verdict: evaluated });
+  const verdict = toReportedVerdict(rest, byStore, evaluated);
   // A manifest without its snapshot is no backup.
   const count = deleted.filter((key) => parseObjectKey(key) !== undefined).length;
   return {

@@ -29,15 +29,13 @@ export interface InventoryOptions {
 export function summarizeBackups(
   catalogue: Catalogue,
   query: LatestQuery,
-  { made, changes, verdict }: InventoryOptions = {},
+  { made, changes, verdict = evaluateLatest(catalogue, query) }: InventoryOptions = {},
 ): Inventory {
   const { backups } = catalogue;
   const { now } = query;
   const unusable = findUnusable(catalogue, query);
   const own = backups.find(({ key }) => key === made?.key) ?? made;
-  const earlier = own
-    ? findPredecessors(findLineage(catalogue, own, query), own)
-    : (verdict ?? evaluateLatest(catalogue, query)).predecessors;
+  const earlier = own ? findPredecessors(findLineage(catalogue, own, query), own) : verdict.predecessors;
   const predecessor = summarizePredecessors(earlier, now);
   // Archived backups and those that are marked as damaged are counted too, because they have not vanished.
   const others = catalogue.unusable.filter(({ reason, backup }) => reason === 'archived' || backup);
@@ -49,7 +47,9 @@ export function summarizeBackups(
   return {
     count: backups.length + others.length,
     bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
-    ...(newest === undefined ? {} : { newest: newest.key, versions: reportVersions(backups, newest, now) }),
+    ...(newest === undefined
+      ? {}
+      : { newest: newest.key, versions: reportVersions(catalogue, query, verdict, newest) }),
     ...(oldest === undefined ? {} : { oldest: oldest.key }),
     ...(unusable === undefined ? {} : { unusable }),
     ...(predecessor === undefined ? {} : { predecessor }),
@@ -58,10 +58,14 @@ export function summarizeBackups(
   };
 }
 
-function reportVersions(backups: readonly ListedBackup[], newest: ListedBackup, now: Date): Inventory['versions'] {
-  return latestOfEachVersion(backups, newest, now).map((each) =>
-    each.key === newest.key ? { version: each.version } : each,
-  );
+function reportVersions(
+  catalogue: Catalogue,
+  query: LatestQuery,
+  { latest, doubts }: LatestVerdict,
+  newest: ListedBackup,
+): Inventory['versions'] {
+  const versions = latest === undefined ? [] : latestOfEachVersion(catalogue, latest, query, { known: doubts });
+  return versions.map(({ key, ...rest }) => (key === newest.key ? rest : { key, ...rest }));
 }
 
 /** Returns the hold that the breaks of a verdict cause. Breaks that concern only a predecessor cause none. */

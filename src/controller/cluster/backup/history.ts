@@ -4,12 +4,14 @@ import {
   afterInventory,
   afterRun,
   type BackupStatus,
+  isOfCluster,
   type LiveServers,
   statusFor,
   uncountedOutcomes,
   withEarlierBackup,
   withListedPredecessor,
   withoutSettled,
+  withOwnSuccess,
   withReplacedServers,
 } from '../../../health/history.ts';
 import { assessLoss, type BucketSighting } from '../../../health/intact.ts';
@@ -56,9 +58,13 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   const { clusterId } = stored;
   const accepted = metadata.annotations?.[ACCEPTED];
   const listed = withMissingStart(history.status, ownFirstBackup(ctx));
-  const known = withListedPredecessor(withEarlierBackup(listed, clusterId), clusterId);
+  const live = liveServers(ctx);
+  const own = withEarlierBackup(listed, clusterId);
+  // Data that a restore has brought is no successor, although the folder has no backup of it yet.
+  const known = live.restored.some((key) => isOfCluster(key, clusterId)) ? own : withListedPredecessor(own, clusterId);
   const open = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
-  const status = ctx.spec.external ? withReplacedServers(open, { ...liveServers(ctx), accepted }) : open;
+  const replaced = ctx.spec.external ? withReplacedServers(open, { ...live, accepted }) : open;
+  const status = withOwnSuccess(replaced, clusterId);
   const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
@@ -86,7 +92,7 @@ function executorProblemOf(before: BackupStatus, runs: readonly Run[], image: st
   return last.failure?.code === 'other-version' ? sentence(last.failure) : undefined;
 }
 
-/** What is known about the data of external servers, with the backups that restores have sent to them. */
+/** What is known about the data of the servers, with the backups that restores have sent to them. */
 function liveServers({ operator, cluster, names }: ReadContext): Omit<LiveServers, 'accepted'> {
   const restored = operator.restores
     .list(names.namespace)

@@ -120,8 +120,21 @@ test('data that a restore has brought from another cluster is no alarm', async (
   const status = { phase: 'Completed', startTime: time, key: key.replace('aaaaaaaa', 'bbbbbbbb') } as const;
   kube.put(OpenBaoRestores, { metadata: { name: 'move' }, spec: { cluster: 'backups' }, status });
   serve(kube, NEW_ID);
-  expect((await settled(kube)).status.backup?.predecessor).toBeUndefined();
+  const { predecessor, lastSuccess } = (await settled(kube)).status.backup ?? {};
+  expect([predecessor, lastSuccess]).toEqual([undefined, undefined]);
 });
+
+test.each(['pre-restore', 'scheduled'])(
+  'after a restore, a %s backup of the empty servers is no success',
+  async (kind) => {
+    const ofEmpty = { ...latest, kind, key: `team/backups/20261218T040000.000Z-${kind}-bbbbbbbb.snap` };
+    const kube = external({ lastSuccess: ofEmpty, recent: [ofEmpty, latest], count: 2 });
+    const status = { phase: 'Completed', startTime: time, key } as const;
+    kube.put(OpenBaoRestores, { metadata: { name: 'back' }, spec: { cluster: 'backups' }, status });
+    serve(kube, OLD_ID);
+    expect((await settled(kube)).status.backup?.lastSuccess).toEqual(latest);
+  },
+);
 
 test('EXTERNAL-3: the status keeps when unseal keys last opened a backup, and hints at that until they have', async () => {
   const kube = external(HISTORY);

@@ -1,6 +1,6 @@
 import { command } from '../../../advice/actions.ts';
 import { choiceAnnotation, type INIT_CONDITIONS, type InitChoice } from '../../../api/cluster/init-from.ts';
-import { backupForVersion, LOST_BY_ROLLING_BACK } from '../../../api/version-backups.ts';
+import { backupForVersion, choicesOfWayBack, LOST_BY_ROLLING_BACK } from '../../../api/version-backups.ts';
 import { describeMisfit } from '../../../archive/describe-fit.ts';
 import { fitOf } from '../../../archive/fit.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
@@ -351,7 +351,7 @@ function versionObstacle(
   const earlier = backupForVersion(earlierVersions, version);
   const loses = [LOST_BY_ROLLING_BACK];
   const choice = earlier && {
-    candidates: [namedCandidate(earlier.key, `the newest backup of ${earlier.version}`, { loses })],
+    candidates: choicesOfWayBack(earlier).map((each) => namedCandidate(each.key, each.about, { loses })),
   };
   return { reason: 'VersionTooOld', message, neededVersion: made, choice };
 }

@@ -94,7 +94,8 @@ function imageNow(
   const preferred = running.find((image) => (image === wanted) === (writer === undefined));
   if (running.length > 0) return preferred ?? running[0];
   if (writer === undefined) return undefined;
-  const { key = `the newest backup of ${version}` } = wayBackTo(version, cluster.status ?? {}) ?? {};
+  const wayBack = wayBackTo(version, cluster.status ?? {});
+  const key = wayBack === undefined || wayBack.doubt ? `a backup of ${version}` : wayBack.key;
   throw new Failure(
     'config',
     `spec.version: the existing data was written by OpenBao ${writer}, and ${version} may not be able to read it`,

@@ -1,4 +1,7 @@
+import { posix } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { conditionMessage, wordAdvice } from '../../../advice/advice.ts';
+import { adviceOnDowngrade } from '../../../advice/on-upgrades.ts';
 import { findCondition } from '../../../api/condition.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { CronJob, Job } from '../../../kube/kinds.ts';
@@ -31,3 +34,15 @@ test.each([0, 6])(
     expect(upgrade).toMatchObject({ phase: 'Complete', from: '2.6.3', to: '2.6.4' });
   },
 );
+
+test('if a restore has discarded the newest backup of a refused version, each candidate gets its command', async () => {
+  const kube = await new RunningCluster().start({ version: '2.6.3' });
+  const [restored, discarded] = [await backUp(kube, 'older'), await backUp(kube, 'newest')];
+  const doubt = { reason: 'Restored', alternatives: [posix.basename(restored)] };
+  const status = { backup: { versions: [{ version: '2.6.3', key: discarded, doubt }] } };
+  const advice = adviceOnDowngrade({ ...kube.cluster, status }, { writer: '2.6.4', wanted: '2.6.3', isDown: false });
+  expect(conditionMessage(advice, 'team')).toContain('but a restore has discarded its data');
+  expect(wordAdvice(advice, []).commands).toEqual(
+    [discarded, restored].map((key) => `kubectl openbao roll-back bao --backup=${shortId(key)}`),
+  );
+});

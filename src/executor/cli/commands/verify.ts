@@ -5,7 +5,6 @@ import { parseObjectKey } from '../../../archive/keys.ts';
 import { type BackupManifest, requireDescribed } from '../../../archive/manifest.ts';
 import { Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
-import { isOlder } from '../../../base/version.ts';
 import { joinWords, note, toned, type Words, words } from '../../../base/words.ts';
 import { latestOfEachVersion } from '../../../history/products.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
@@ -108,13 +107,14 @@ async function findEarlierVersions(
 ): Promise<VersionBackup[] | undefined> {
   const folder = manifest && parseObjectKey(manifest.key);
   if (settings.jobName === undefined || manifest === undefined || folder === undefined) return undefined;
-  const { backups = [] } =
-    (await repository
-      ?.at(folder)
-      .list(signal)
-      .catch(() => undefined)) ?? {};
-  const earlier = backups.filter(({ openbao }) => isOlder(openbao.version, manifest.openbao.version));
-  return earlier.length === 0 ? undefined : latestOfEachVersion(earlier, manifest, now());
+  const catalogue = await repository
+    ?.at(folder)
+    .list(signal)
+    .catch(() => undefined);
+  const { version: olderThan } = manifest.openbao;
+  if (catalogue === undefined || olderThan === undefined) return undefined;
+  const earlier = latestOfEachVersion(catalogue, manifest, { now: now() }, { olderThan });
+  return earlier.length === 0 ? undefined : earlier;
 }
 
 const LABELS: Readonly<Record<VerifyResult['result'], Words>> = {

@@ -4,8 +4,8 @@ import { LOST_BY_ROLLING_BACK } from '../../../api/version-backups.ts';
 import { UnfitBackup } from '../../../archive/describe-fit.ts';
 import type { Misfit } from '../../../archive/fit.ts';
 import { toCandidate } from '../../../history/candidates.ts';
-import { latestForProgram } from '../../../history/products.ts';
-import { LATEST, notesOnOffered, type ResolvedBackup } from '../../repository/select.ts';
+import { doubtsAbout, latestForProgram } from '../../../history/products.ts';
+import { LATEST, type ResolvedBackup } from '../../repository/select.ts';
 import type { BackupSource } from '../backup-source.ts';
 import { withChoice } from '../choice.ts';
 import type { Command, CommandInput } from '../command.ts';
@@ -31,7 +31,8 @@ export function offerFittingBackup(
     if (backup === undefined) throw error;
     const maker =
       error.reason === 'NewerVersion' ? programName(error.servers.product, backup.openbao.version) : 'Vault';
-    const about = [`the newest backup that ${maker} made`, ...notesOnOffered(catalogue, backup)];
+    const doubts = doubtsAbout(catalogue, backup, selector).map(({ message }) => message);
+    const about = [`the newest backup that ${maker} made`, ...doubts];
     const candidate = toCandidate({ key: backup.key, backup, about }, backup, [LOST_BY_ROLLING_BACK]);
     throw withChoice(error, { candidates: [candidate] }, command, { ...input, argument: LATEST });
   };

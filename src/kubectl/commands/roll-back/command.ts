@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { commandForUser } from '../../../advice/actions.ts';
-import { wayBackTo } from '../../../advice/on-upgrades.ts';
+import { describeOffer, wordOffer } from '../../../advice/advice.ts';
+import { offerWayBack, wayBackTo } from '../../../advice/on-upgrades.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { LIVE } from '../../../api/preview.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
@@ -8,7 +9,7 @@ import { asFailure, Failure } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { itemList } from '../../../base/layout.ts';
 import { confirm } from '../../../base/prompt.ts';
-import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
+import { forReader, joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Access } from '../../connection/access.ts';
 import { unreadableResult } from '../../jobs/exec-executor.ts';
@@ -118,7 +119,7 @@ async function prepare(
   await requireRollBackPossible(access, cluster, flags, signal);
   const unseen = await requireNewVolumes(access.client, cluster);
   if (unseen !== undefined) log(warning(`you may not list ${unseen}, so check yourself that new volumes can be had.`));
-  const keyOrId = flags.backup ?? newestOf(cluster, version);
+  const keyOrId = flags.backup ?? newestOf(cluster, version, flags);
   const key = await resolveBackupName(access, cluster, { keyOrId }, progress);
   await askToGoOn(context, name, describePlan({ name, version, key }, flags), flags);
   await proveWayBack(access, cluster, { key, version }, progress);
@@ -178,9 +179,15 @@ async function backUp(access: Access, cluster: Stored<OpenBaoCluster>, progress:
   );
 }
 
-function newestOf({ metadata, status = {} }: Stored<OpenBaoCluster>, version: string): string {
-  const key = wayBackTo(version, status)?.key;
-  if (key !== undefined) return key;
+function newestOf({ metadata, status = {} }: Stored<OpenBaoCluster>, version: string, flags: RollBackFlags): string {
+  const wayBack = wayBackTo(version, status);
+  if (wayBack?.doubt !== undefined) {
+    const offer = offerWayBack(metadata.name, wayBack, flags.skipBackup === true);
+    throw new Failure('config', `--backup is missing, and the newest backup of ${version} may not have the live data`, {
+      hint: forReader(({ flagsFor }) => String(describeOffer(wordOffer(offer, flagsFor?.('kubectl') ?? [])))),
+    });
+  }
+  if (wayBack !== undefined) return wayBack.key;
   throw new Failure('config', `--backup is missing, and the status knows no backup of ${version}`, {
     hint: words`Name one from before the upgrade: ${commandForUser('listBackups', { cluster: metadata.name })}`,
   });
