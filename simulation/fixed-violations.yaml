@@ -2966,3 +2966,38 @@
       - { do: disableAuthMethod }
       - { do: backUp }
       - { do: backUpWithOtherPeriod, days: 1, afterDays: 0 }
+
+- id: latest/clone-data-of-other-origin
+  says: latest takes a clone that makes the first backup with the new origin of production
+  history:
+    site: servers
+    seed: 77
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: changeOrigin, onWorkstation: new }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: false }
+      - { do: cloneBacksUp }
+
+- id: last-before-loss/with-id
+  says: The last backup with an engine is deleted, since a clock that was behind has dated it before an older one.
+  history:
+    site: servers
+    seed: 19700121
+    setup:
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: backUpWithWrongClock, hours: -3 }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }

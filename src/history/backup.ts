@@ -19,6 +19,14 @@ export function canBeLatest({ kind }: { readonly kind: string }): boolean {
   return kind !== 'pre-restore';
 }
 
+const positions = new WeakMap<readonly ListedBackup[], ReadonlyMap<string, number>>();
+
+/** Returns the position of a key in a list of backups, or -1. Thousands of losses may each ask for several. */
+export function positionIn(backups: readonly ListedBackup[], key: string | undefined): number {
+  const byKey = positions.getOrInsertComputed(backups, () => new Map(backups.map((backup, at) => [backup.key, at])));
+  return byKey.get(key ?? '') ?? -1;
+}
+
 const UID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 /**

@@ -8,7 +8,7 @@ import { parseObjectKey } from '../archive/keys.ts';
 import { folderOf } from '../base/paths.ts';
 import { isAccepted } from './acceptance.ts';
 import { wasTest } from './addresses.ts';
-import { canBeLatest, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup, positionIn } from './backup.ts';
 import { breakWithEvidence, type ContentLoss, findLosses } from './content-breaks.ts';
 import { describeLackedEngine } from './describe-engines.ts';
 import { endOfMarked, endOfShown } from './endings.ts';
@@ -35,18 +35,24 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
       endedAt: loss.found.endedAt ?? endOfShown(loss, compared),
     }));
   const found = [...identity, ...shown];
-  return [...found, ...stored.filter((each) => !found.some((other) => covers(other, each)))].sort(byScope);
+  const byBackup = Map.groupBy(
+    found.flatMap((each) => each.withData.map((key) => ({ key, each }))),
+    ({ key }) => key,
+  );
+  const isCovered = (marked: Break): boolean =>
+    byBackup.get(marked.lastGood)?.some(({ each }) => covers(each, marked)) === true;
+  return [...found, ...stored.filter((each) => !isCovered(each))].sort(byScope);
 }
 
 /**
- * Whether a break that the backups show makes a break from a mark redundant. The engine is compared too, because one
- * backup can be the last good one for several engines.
+ * Whether a break that the backups show makes one from the mark of its backup redundant. The engine is compared,
+ * because one backup can be the last good one for several engines.
  */
-function covers({ withData, engine, firstBad, keepsAll, isQuiet, endedAt }: Break, stored: Break): boolean {
+function covers({ engine, firstBad, keepsAll, isQuiet, endedAt }: Break, stored: Break): boolean {
   if ((endedAt ?? stored.endedAt) !== undefined || (stored.keepsAll && !keepsAll)) return false;
   // An engine that was emptied and filled again seems to lack only versions, once its empty backups are deleted.
   if (isQuiet === true && stored.isQuiet !== true && stored.firstBad !== firstBad) return false;
-  return withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id);
+  return stored.engine === undefined || stored.engine.id === engine?.id;
 }
 
 /**
@@ -109,7 +115,7 @@ function storedBreaks({ key, breaks, isOrphan }: BreakMark, findings: Findings):
   const { history, losses, newest } = findings;
   if (key === newest.key || (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key))))
     return [];
-  const good = history.backups.find((backup) => backup.key === key);
+  const good = history.backups[positionIn(history.backups, key)];
   const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }])
     .map((stored) => breakFromMark(key, good, stored, newest))
     .flatMap((each) => (good ? withEnd(each, findings) : withEndWithoutManifest(each, findings)));

@@ -6,6 +6,7 @@ import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type Break, type History, startOfBackup } from './history.ts';
 import { type Lineage, sinceTakeOver, type TakeOver } from './lineage.ts';
+import { overlap } from './order.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 
 /**
@@ -154,8 +155,7 @@ function isBackToVault({ product, openbao, raft }: ListedBackup, later: ListedBa
 function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefined {
   const had = earlier.raft.index;
   const has = later.raft.index;
-  const isConcurrent = later.started < earlier.finished && earlier.started < later.finished;
-  if (has >= had || isConcurrent || earlier.cluster.id !== later.cluster.id || !isComparable(earlier, later))
+  if (has >= had || overlap(earlier, later) || earlier.cluster.id !== later.cluster.id || !isComparable(earlier, later))
     return undefined;
   const behind = `has Raft index ${has}, but the older ${nameOf(earlier.key)} has ${had}`;
   if (!isOtherLog(earlier, later) && !sharesNoMember(earlier, later))

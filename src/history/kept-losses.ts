@@ -3,7 +3,7 @@
  * `keepLostFor` any loss within single engines. The first run that sees a period stores its end, which later runs can
  * only move later.
  */
-import { canBeLatest, type ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup, positionIn } from './backup.ts';
 import { type Break, type LossPeriod, newestWithData } from './history.ts';
 
 /** The period without `keepLostFor`: 30 days. */
@@ -59,10 +59,9 @@ export function keepLosses(
 
 /** Returns the backups from the key `from` on. If that one is deleted, they begin after those with the lost data. */
 function backupsFrom(from: string, found: Break, lineage: readonly ListedBackup[]): ListedBackup[] {
-  const at = lineage.findIndex(({ key }) => key === from);
+  const at = positionIn(lineage, from);
   if (at >= 0) return lineage.slice(at);
-  const last = newestWithData(found);
-  return lineage.slice(lineage.findIndex(({ key }) => key === last) + 1).filter(({ key }) => key > from);
+  return lineage.slice(positionIn(lineage, newestWithData(found)) + 1).filter(({ key }) => key > from);
 }
 
 interface Evidence {
@@ -85,7 +84,7 @@ function findPeriod(found: Break, { lineage, later, stored, keepLostFor }: Evide
   const [first] = during;
   if (first === undefined) return undefined;
   const { since = first.key, start = startOf(during.find((backup) => backup.keepLostSeconds) ?? first) } =
-    findBegun(stored, lineage[lineage.indexOf(first) - 1], first) ?? {};
+    findBegun(stored, lineage[positionIn(lineage, first.key) - 1], first) ?? {};
   const length = settings.reduce(
     (longest, { keepLostSeconds = mayAlarm ? 0 : KEPT_MS / 1_000 }) => Math.max(longest, keepLostSeconds * 1_000),
     keepLostFor,

@@ -4,7 +4,7 @@ import { ADOPTED } from '../archive/manifest.ts';
 import { joinWords, type Words, words } from '../base/words.ts';
 import type { ListedBackup } from './backup.ts';
 import { type History, isAfter } from './history.ts';
-import { byStart, CLOCK_SKEW_MS, countSurpassing, isOriginalUpload, surpasses } from './order.ts';
+import { byStart, CLOCK_SKEW_MS, countSurpassing, isOriginalUpload, overtakes, surpasses } from './order.ts';
 import { isOtherLog } from './raft-log.ts';
 
 /** Whether a time is further in the future than clock skew explains. */
@@ -78,7 +78,7 @@ function newestLeft(
     started.findLast((other) => other === backup || (isLeft(other) && surpasses(other, backup))) !== backup;
   return () => {
     for (const list of [finished, started]) list.length = list.findLastIndex(isLeft) + 1;
-    return finished.findLast((backup) => isLeft(backup) && !isSurpassed(backup));
+    return lastOf(finished, (backup) => isLeft(backup) && !isSurpassed(backup));
   };
 }
 
@@ -89,15 +89,21 @@ function newestLeft(
  */
 export function newestBackup(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
   const past = backups.filter(({ finished }) => !isFuture(finished, now));
-  const id = lastFinished(past)?.cluster.id;
+  const id = past.toSorted(byFinish).at(-1)?.cluster.id;
   const own = past.filter(({ cluster }) => cluster.id === id);
   const surpassing = countSurpassing(own);
-  return lastFinished(own.filter((each) => surpassing.get(each) === 0));
+  return lastOf(own.toSorted(byFinish), (each) => surpassing.get(each) === 0);
 }
 
-/** Returns the backup that was finished last. */
-function lastFinished(backups: readonly ListedBackup[]): ListedBackup | undefined {
-  return backups.toSorted(byFinish).at(-1);
+/** Returns the matching backup that was finished last, or one that ran beside it and has newer data. */
+function lastOf(
+  finished: readonly ListedBackup[],
+  matches: (backup: ListedBackup) => boolean,
+): ListedBackup | undefined {
+  const last = finished.findLast(matches);
+  if (last === undefined) return undefined;
+  const beside = finished.slice(finished.findLastIndex((backup) => finishTime(backup) <= +last.started) + 1);
+  return beside.reduce((best, backup) => (overtakes(backup, best) && matches(backup) ? backup : best), last);
 }
 
 /** Sorts backups by when they were finished, oldest first. */

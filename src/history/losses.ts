@@ -4,7 +4,7 @@
  */
 import type { LossList, ReportedLoss } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
-import type { ListedBackup } from './backup.ts';
+import { type ListedBackup, positionIn } from './backup.ts';
 import { describeRegained, describeSurplus } from './describe-engines.ts';
 import { type Break, newestWithData } from './history.ts';
 import { seenFrom } from './identity-breaks.ts';
@@ -34,10 +34,11 @@ function groupByEngine(breaks: readonly Break[]): Break[][] {
 
 /** Returns the keys of the backups that have data of these breaks, newest first. */
 function keysWithData(group: readonly Break[], { lineage }: OfferedBackup): string[] {
-  const keys = new Set(group.flatMap(({ withData }) => withData));
-  const ordered = lineage.map(({ key }) => key).filter((key) => keys.has(key));
+  const keys = [...new Set(group.flatMap(({ withData }) => withData))].sort();
   // The lineage lacks archived backups, which only their keys can place.
-  return (ordered.length === keys.size ? ordered : [...keys].sort()).reverse();
+  if (keys.every((key) => positionIn(lineage, key) >= 0))
+    keys.sort((a, b) => positionIn(lineage, a) - positionIn(lineage, b));
+  return keys.reverse();
 }
 
 /** Returns the key of the newest backup that has data of a loss, also if its engine lost more in another break. */
@@ -48,14 +49,14 @@ export function advisedBackup(loss: Break, breaks: readonly Break[], offered: Of
 
 /** Says how much more of an engine an older backup has than a newer one, if the counts of both are known. */
 function surplusOf({ engine }: Break, keys: readonly string[], { lineage }: OfferedBackup): string | undefined {
-  const [older, newer] = keys.map((key) => lineage.find((backup) => backup.key === key));
+  const [older, newer] = keys.map((key) => lineage[positionIn(lineage, key)]);
   return engine && older && newer && describeSurplus({ id: engine.id, older, newer });
 }
 
 /** Describes an engine that has all its counts again in the offered backup; undefined for any other loss. */
 function regainedIn(group: readonly Break[], { newest, lineage }: OfferedBackup): string | undefined {
   const phrases = group.map(({ engine, lastGood, firstBad }) => {
-    const older = lineage.find(({ key }) => key === lastGood);
+    const older = lineage[positionIn(lineage, lastGood)];
     const isLater = firstBad !== undefined && firstBad < newest.key;
     return engine && older && isLater ? describeRegained({ id: engine.id, older, newer: newest }) : undefined;
   });
@@ -83,7 +84,7 @@ function nameBackups(
     const more = surplusOf(first, [key, last], offered);
     return { backup: nameOf(key, offered.newest.key), ...(more !== undefined && { more }) };
   });
-  const since = offered.lineage.find(({ key }) => key === last)?.started.toISOString();
+  const since = offered.lineage[positionIn(offered.lineage, last)]?.started.toISOString();
   return { backup: nameOf(last, offered.newest.key), ...(since && { since }), ...(older.length > 0 && { older }) };
 }
 

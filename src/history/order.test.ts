@@ -4,7 +4,9 @@ import { aManifest } from '../archive/testing/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { inOrder } from './order.ts';
+import { contentsWith } from './testing/days.ts';
 import { historyWithMarks } from './testing/past.ts';
+import { evaluateLatest } from './verdict.ts';
 
 const at = (hour: number): Date => new Date(Date.UTC(2027, 0, 4, hour));
 
@@ -87,4 +89,11 @@ test("the acceptance of a backup from a clock that was ahead does not cover anot
   expect(breaksAt(ofCluster(FIRST, backup('old', 41, 22, 12)), [accepted, other], accepted.key)).toContain(
     'OtherCluster',
   );
+});
+
+test('of two runs that overlap, the one with the higher Raft index is the later, however they were stored', () => {
+  const first = { ...backup('one', 41, 1, 3), finished: at(3), contents: contentsWith('a:9 new:2') };
+  const second = { ...backup('one', 40, 2, 4), finished: at(4), contents: contentsWith('a:9') };
+  const { latest, breaks } = evaluateLatest(historyWithMarks([first, second]), { now: at(5) });
+  expect([latest, breaks]).toEqual([first, []]);
 });

@@ -16,18 +16,19 @@ export type StoredTimes = ReadonlyMap<string, Date>;
  * Sorts backups into the order in which they were made. Their own dates decide, unless both the Raft log and the
  * store's clock contradict the dates. None of the three is reliable alone: clocks can be wrong, a restore resets the
  * log, and copies are stored in any order. A date that is ahead of the store's clock is wrong, and the store's time
- * takes its place.
+ * takes its place. Runs that overlap are ordered by the log alone.
  */
 export function inOrder<T extends BackupManifest>(manifests: readonly T[], modified?: StoredTimes): T[] {
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
   // Whether the store's clock and the Raft log show that the first backup was made after the second.
   const isLater = (backup: BackupManifest, other: BackupManifest): boolean => {
+    if (overtakes(backup, other)) return true;
     if (backup.cluster.id !== other.cluster.id || stored(backup) <= stored(other)) return false;
     // A date that is ahead of the store's clock is no evidence, so the store decides unless the log contradicts it.
     if (isAhead(other.started, stored(other)))
       return isOtherLog(backup, other) || backup.raft.index >= other.raft.index;
     return (
-      backup.raft.index > other.raft.index &&
+      backup.raft.index >= other.raft.index &&
       isOriginalUpload(other.finished, stored(other)) &&
       !isOtherLog(backup, other)
     );
@@ -50,6 +51,17 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
     lastStored = Math.max(lastStored, stored(next).getTime());
   }
   return history;
+}
+
+/** Whether the runs of two backups of the same servers overlapped, and the first got its snapshot last. */
+export function overtakes(backup: BackupManifest, other: BackupManifest): boolean {
+  const isOwn = backup.cluster.id === other.cluster.id && backup.origin === other.origin;
+  return backup.raft.index > other.raft.index && isOwn && overlap(backup, other) && !isOtherLog(backup, other);
+}
+
+/** Whether each of two backups started before the other was finished. */
+export function overlap(one: BackupManifest, other: BackupManifest): boolean {
+  return one.started < other.finished && other.started < one.finished;
 }
 
 /** Returns the list with the matching items from before position `at` moved to right after that position. */

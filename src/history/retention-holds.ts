@@ -261,7 +261,7 @@ export interface Leftover {
   readonly key: string;
   /** When the store received the manifest. */
   readonly modified: Date;
-  /** The content of the manifest. Absent if it cannot be read. */
+  /** The content of the manifest. Absent if it cannot be read, or retention has deleted the snapshot. */
   readonly manifest?: ListedBackup | undefined;
 }
 

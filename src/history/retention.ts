@@ -195,9 +195,10 @@ function reportFindings(
   // What only a pre-restore backup lacks is no alarm, but an offer to accept that backup has to name it.
   const unreported = canBeLatest(newest) ? [] : ended.filter(({ endedAt, firstBad }) => endedAt === firstBad);
   const givenUp = [...breaks, ...unreported];
+  const ofMissing = holdForMissingSnapshots(missing, newest, further);
   const held =
-    holdForBreaks(givenUp, offered, holdForMissingSnapshots(missing, newest, further)?.losses ?? further) ??
-    holdForMissingSnapshots(missing, newest, [...listLosses(givenUp, offered), ...further]);
+    holdForBreaks(givenUp, offered, ofMissing?.losses ?? further) ??
+    (ofMissing && holdForMissingSnapshots(missing, newest, [...listLosses(givenUp, offered), ...further]));
   const keptLosses = listKeptLosses(breaks, offered);
   return {
     ...(held && { held: withHeldBackups(held, assessed), holdsAll: breaks.some(({ keepsAll }) => keepsAll) }),

@@ -22,7 +22,7 @@ import { isAlarm, isOpenAt, keepLosses } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
 import { type CallerContext, findLineage, type Lineage, sinceTakeOver } from './lineage.ts';
 import { advisedBackup, type OfferedBackup } from './losses.ts';
-import { isOtherLog } from './raft-log.ts';
+import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
 /** A reason why the latest backup may not have the live data. */
 export interface Doubt {
@@ -235,7 +235,8 @@ function doubtsOfStrangers(
 /**
  * Returns a doubt if a backup of another origin, with the same cluster ID, may be the right one.
  * - If the query names the origin of `latest`, that is a newer backup which may come from the same servers, after their
- *   origin has changed, or which a person has accepted in place of `latest`.
+ *   origin has changed, or which a person has accepted in place of `latest`. Or it is a backup of the named servers,
+ *   if `latest` is not.
  * - Otherwise it is a backup of other servers, unless the servers of `latest` were accepted or have taken over since.
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
@@ -256,12 +257,17 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
     isOtherLog(backup, latest) ||
     mayBeOfNamedServers(backup, latest, query) ||
     (backup.finished <= latest.started && latest.raft.index < backup.raft.index && latest.raft.members !== undefined);
-  const other = isAsked
-    ? others.findLast((backup) => mayBeNewerOfSameServers(backup) || wasAcceptedInstead(backup))
-    : others.findLast((backup) => isOfOtherServers(backup) && !isSuperseded(history, backup, latest, query));
+  const newer = isAsked
+    ? others.findLast((each) => mayBeNewerOfSameServers(each) || wasAcceptedInstead(each))
+    : undefined;
+  const { raftAddress = '' } = query;
+  const isOfNamed = (backup: ListedBackup): boolean =>
+    hasMemberAt(backup, raftAddress) && !hasMemberAt(latest, raftAddress);
+  const isRival = isAsked ? isOfNamed : isOfOtherServers;
+  const other = newer ?? others.findLast((backup) => isRival(backup) && !isSuperseded(history, backup, latest, query));
   if (other === undefined) return [];
   const theirs = other.origin ?? 'none';
-  const which = isAsked
+  const which = newer
     ? `is newer, and ${wasAcceptedInstead(other) ? 'was accepted' : 'may be of the same servers'}`
     : 'is of other servers';
   return [

@@ -1,5 +1,5 @@
 /** The alarm of the executor: what is gone and since when, which backup has it, `compare`, and how to accept. */
-import { backupsWithLostData, describeLosses, type LossList } from '../../api/losses.ts';
+import { backupsWithLostData, describeLosses, firstLosses, type LossList } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
@@ -17,6 +17,9 @@ import { flagsAmong, flagsOfJob, flagWords, kubectlOfJob, OF_STORE } from './com
  * for backups may not write.
  */
 const OF_COMPARE: readonly string[] = [...OF_STORE, 'origin', ...CONNECTION_SETTINGS, 'sealFile'];
+
+/** How many kept losses are named. Teams with `keepLostFor` may have thousands. */
+const NAMED_KEPT_LOSSES = 10;
 
 /** The backup that lacks data. */
 type Newest = Pick<Hold, 'key'> & { readonly isShamir?: boolean | undefined };
@@ -67,8 +70,13 @@ export function explainKeptLosses(
   flags: GivenFlags = {},
 ): Words[] {
   if (kept === undefined || newest === undefined) return [];
-  const losses = listLosses(kept, { key: newest.key, isShamir: newest.seal.type === 'shamir' }, settings, flags);
-  return [joinWords(['The newest backup lacks data, whose last backups are kept for a time:', ...losses], '\n')];
+  const { losses, moreLosses } = firstLosses(kept, NAMED_KEPT_LOSSES);
+  const lines = [
+    'The newest backup lacks data, whose last backups are kept for a time:',
+    ...listLosses({ losses }, { key: newest.key, isShamir: newest.seal.type === 'shamir' }, settings, flags),
+    ...(moreLosses ? [`  --output=json has ${moreLosses} more.`] : []),
+  ];
+  return [joinWords(lines, '\n')];
 }
 
 /** The lines of all that accepting a backup gives up, with the commands that name the paths. */

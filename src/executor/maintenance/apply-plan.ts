@@ -46,10 +46,13 @@ export async function applyPlan(
   if (refusal !== undefined) throw refusal;
   const failures = new Map<PlannedDeletion, Failure>();
   const gone = new Set<string>();
+  let lostDataCheck: Promise<string | undefined> | undefined;
+  const findGone = (): Promise<string | undefined> =>
+    (lostDataCheck ??= findGoneAmong(repository, plan.withLostData ?? [], signal));
   await forEachConcurrently(plan.delete, async (deletion) => {
     try {
       if (await isNewlyRestored(repository, checked, deletion, signal)) return;
-      if (!(await deleteChecked(repository, deletion, checked, signal))) return;
+      if (!(await deleteChecked(repository, deletion, { ...checked, findGone }, signal))) return;
       deleted(deletion.key);
       gone.add(deletion.key);
       await repository.removeSidecarsOf(snapshotKeyOf(deletion.key), signal);
@@ -58,8 +61,7 @@ export async function applyPlan(
       failures.set(deletion, asFailure(error));
     }
   });
-  await removeOldRecords(repository, checked, gone, signal);
-  if (gone.size > 0) await removeEndedPeriods(repository, catalogue, catalogue.lastModified, signal);
+  if (gone.size > 0) await tidy(repository, checked, gone, signal);
   throwFirst(
     plan.delete.flatMap((deletion) => failures.get(deletion) ?? []),
     plan.delete.length,
@@ -82,28 +84,26 @@ async function isNewlyRestored(
 
 /**
  * Deletes a backup if those that replace it still exist, or a manifest if it still lacks its snapshot.
+ * @param checked its `findGone` checks the backups with lost data, once for all deletions of a run
  * @returns whether it was deleted
  * @throws {Failure} `retention-failed` when one of them is gone: this backup might be the last with its data
  */
 async function deleteChecked(
   repository: Repository,
   { key, newer }: PlannedDeletion,
-  checked: CheckedPlan,
+  checked: CheckedPlan & { readonly findGone: () => Promise<string | undefined> },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const {
-    verified,
-    plan: { withLostData = [] },
-  } = checked;
   if (newer === undefined) return deleteLeftover(repository, snapshotKeyOf(key), signal);
-  for (const backup of new Set([newer, verified ?? newer, ...withLostData])) {
+  const kept = (gone: string, which: string): Failure =>
+    new Failure('retention-failed', `${key} was kept: ${gone}, which ${which}, is gone`);
+  const withLostData = await checked.findGone();
+  if (withLostData !== undefined) throw kept(withLostData, 'replaces it');
+  for (const backup of new Set([newer, checked.verified ?? newer])) {
     const gone = await missingPartOf(repository, backup, signal);
     if (gone === undefined) continue;
-    if (!withLostData.includes(backup) && (await isOvertaken(repository, backup, signal))) return false;
-    throw new Failure(
-      'retention-failed',
-      `${key} was kept: ${gone}, which ${backup === newer ? 'is newer' : 'replaces it'}, is gone`,
-    );
+    if (await isOvertaken(repository, backup, signal)) return false;
+    throw kept(gone, backup === newer ? 'is newer' : 'replaces it');
   }
   await removeMark(repository, checked, key, signal);
   await repository.delete(key, signal);
@@ -128,6 +128,20 @@ async function deleteLeftover(repository: Repository, key: string, signal: Abort
   if (await repository.exists(key, signal)) return false;
   await repository.deleteManifest(key, signal);
   return true;
+}
+
+/** Returns a snapshot or manifest of these backups that no longer exists. */
+async function findGoneAmong(
+  repository: Repository,
+  keys: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const gone: string[] = [];
+  await forEachConcurrently(keys, async (key) => {
+    const part = await missingPartOf(repository, key, signal);
+    if (part !== undefined) gone.push(part);
+  });
+  return gone.sort()[0];
 }
 
 async function missingPartOf(repository: Repository, key: string, signal: AbortSignal): Promise<string | undefined> {
@@ -184,13 +198,33 @@ async function storeFindings(repository: Repository, checked: CheckedPlan, signa
   await storePeriods(repository, periods, signal).catch((error: unknown) => {
     if (plan.delete.length > 0 || asFailure(error).code !== 'store-forbidden') throw error;
   });
-  for (const key of plan.withLostData ?? []) {
+  await forEachConcurrently(plan.withLostData ?? [], async (key) => {
     const mark = { key, kind: 'keep' } as const;
-    if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;
+    if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) return;
     const own = (plan.breaks ?? []).filter(({ withData }) => withData.includes(key));
     await repository.addSidecar(mark, JSON.stringify({ breaks: own.map(toStoredBreak) }), signal);
-  }
+  });
   for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
+}
+
+/** Removes the records and marks that only deleted backups needed. @param gone keys that this run has deleted */
+async function tidy(
+  repository: Repository,
+  checked: CheckedPlan,
+  gone: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { catalogue } = checked;
+  await removeOldRecords(repository, checked, gone, signal);
+  await removeEndedPeriods(repository, catalogue, catalogue.lastModified, signal);
+  const listed = new Set([
+    ...catalogue.modified.keys(),
+    ...catalogue.withoutObject.map(({ key }) => snapshotKeyOf(key)),
+  ]);
+  for (const key of new Set(catalogue.sidecars.values().map(snapshotKeyOf)).difference(listed)) {
+    const mark = { key, kind: 'deleting' } as const;
+    if (catalogue.sidecars.has(sidecarKey(mark))) await repository.removeSidecar(mark, signal);
+  }
 }
 
 /**
@@ -204,7 +238,6 @@ async function removeOldRecords(
   gone: ReadonlySet<string>,
   signal: AbortSignal,
 ): Promise<void> {
-  if (gone.size === 0) return;
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
   const [oldest] = [...catalogue.modified.keys()].filter((key) => !gone.has(key)).sort();
   const limit = parseObjectKey(oldest ?? '')?.time.getTime() ?? 0;

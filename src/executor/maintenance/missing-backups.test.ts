@@ -2,6 +2,8 @@ import { expect, jest, test } from '@jest/globals';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
+import { prune } from '../operations/prune/prune.ts';
+import { parseManifest } from '../repository/manifest-io.ts';
 import { LATEST, selectBackup } from '../repository/select.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal } from '../testing/copies.ts';
@@ -117,3 +119,25 @@ test('the missing snapshot of a backup whose clock was ahead is reported until a
   const after = await backUp(store, HOUR, {}, held?.key);
   expect([after.held, after.deleted]).toEqual([undefined, [manifestKey(key)]]);
 });
+
+test.each(['.json', '.deleting'])(
+  'a prune that fails before it deletes %s raises no alarm, and leaves nothing',
+  async (suffix) => {
+    const store = emptyStore();
+    const keys = [await addBackup(store, 9 * DAY, 1), await addBackup(store, 8 * DAY, 2)];
+    const remove = store.delete.bind(store);
+    const cutOff = jest
+      .spyOn(store, 'delete')
+      .mockImplementation((key) => (key.endsWith(suffix) ? Promise.reject(new Error('cut off')) : remove(key)));
+    const pruning = { policy: { maxCount: 1, abandonedAfter: DAY }, dryRun: false, now: NOW, signal };
+    await expect(prune({ ...pruning, repository: repositoryIn(store) })).rejects.toThrow('cut off');
+    cutOff.mockRestore();
+    const key = await addBackup(store, HOUR, 3);
+    const made = parseManifest(String(store.bucket.get(manifestKey(key))?.body));
+    const policy = { abandonedAfter: DAY };
+    const { held, notes } = await runMaintenance({ repository: repositoryIn(store), made, policy, now: NOW, signal });
+    expect([held, notes]).toEqual([undefined, []]);
+    await prune({ ...pruning, repository: repositoryIn(store) });
+    expect(keys.flatMap((each) => store.bucket.objects(each))).toEqual([]);
+  },
+);

@@ -51,7 +51,8 @@ export class PlanChecks {
     const kept = older.filter(({ key }) => !deleted.has(key)).reverse();
     const reliedOn = kept.filter(isReliedOn);
     const again = toCheckAgain(reliedOn, deleted, verified);
-    for (const each of kept.filter(({ key }) => withLostData.has(key))) await this.#check(each, 'start');
+    for (const [rank, each] of kept.filter(({ key }) => withLostData.has(key)).entries())
+      await this.#check(each, rank < CHECKED_BACKUPS ? 'start' : 'start-once');
     for (const each of firstsBeforeDeletions(older, plan)) await this.#check(each, 'start-once');
     // What made one backup unreadable may affect all. After a failure the plan is made again, and comes back here.
     for (const each of reliedOn) await this.#check(each, before > 0 || again.has(each) ? 'start' : 'start-once');

@@ -81,17 +81,20 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const { objects, snapshots, manifests, sidecars, lastModified } = listing;
   const orphans = snapshots.filter(({ key }) => !objects.has(manifestKey(key)));
   const whole = snapshots.filter(({ key }) => objects.has(manifestKey(key)));
-  const withoutObject = await readLeftovers(
+  const { announced = [], others = [] } = Object.groupBy(
     manifests.filter(({ key }) => !objects.has(snapshotKeyOf(key))),
-    source,
+    ({ key }) => (sidecars.has(sidecarKey({ key: snapshotKeyOf(key), kind: 'deleting' })) ? 'announced' : 'others'),
   );
+  const missing = await readLeftovers(others, source);
+  // Without its content, a leftover is expected to have no snapshot.
+  const withoutObject = [...missing, ...announced.map(({ key, modified }) => ({ key, modified }))].sort(byKey);
   const received = new Map(snapshots.map((object) => [object.key, object.modified]));
   const modified = new Map(received);
   const read = await readBackups(whole, source);
   for (const { key, stored } of read.backups) if (stored !== undefined) modified.set(key, stored);
   const { usable: backups, marked } = splitMarked(read.backups, listing);
   const failed = [...read.failed, ...marked];
-  const unusable = [...failed, ...orphans.map(unusableOrphan), ...withoutObject.map(unusableLeftover)].sort(byKey);
+  const unusable = [...failed, ...orphans.map(unusableOrphan), ...missing.map(unusableLeftover)].sort(byKey);
   const invalid = failed.toSorted(byKey).map(({ failure }) => failure.words);
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));

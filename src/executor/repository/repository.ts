@@ -29,6 +29,9 @@ import { noteUnlisted, readUnlistedNote, requireWholeListing } from './unlisted-
  */
 export type CheckDepth = 'full' | 'start' | 'start-once';
 
+/** The time for the rest of a deletion once its snapshot is gone. A stop signal does not interrupt that. */
+const FINISH_TIMEOUT_MS = 20_000;
+
 /** How slow a store may be, and whether it still makes progress. */
 export interface StorePace {
   /** The milliseconds that the store may take to list a new object. */
@@ -225,7 +228,8 @@ export class Repository implements AsyncDisposable {
   }
 
   async #readCatalogue(signal: AbortSignal, stored?: string): Promise<Catalogue> {
-    const noted = readUnlistedNote(this.#folder, signal);
+    // A listing that reaches the backup just stored needs no other proof.
+    const noted = stored === undefined ? readUnlistedNote(this.#folder, signal) : Promise.resolve(undefined);
     // The note is read beside the listing, whose error says more.
     const [listing] = await Promise.all([this.#list(signal, stored), noted.catch(() => undefined)]);
     await requireWholeListing(this.#folder, listing, await noted, signal);
@@ -296,13 +300,18 @@ export class Repository implements AsyncDisposable {
   }
 
   /**
-   * Deletes a backup, the snapshot first and its manifest last. So an interrupted deletion leaves a manifest without a
-   * snapshot, which does not count as a backup, and which a later run deletes.
+   * Deletes a backup, the snapshot first and its manifest last. A mark announces that, so what an interrupted deletion
+   * leaves is neither a backup nor a loss, and a later run deletes it.
    */
   async delete(key: string, signal: AbortSignal): Promise<void> {
+    const mark = { key, kind: 'deleting' } as const;
+    // A full store takes no mark, and still needs the deletion.
+    await this.addSidecar(mark, '{}', signal).catch(() => signal.throwIfAborted());
     await this.#store.delete(key, signal);
     this.#index.forget(key);
-    await this.deleteManifest(key, signal);
+    const finishing = AbortSignal.timeout(FINISH_TIMEOUT_MS);
+    await this.deleteManifest(key, finishing);
+    await this.removeSidecar(mark, finishing);
   }
 
   /** Deletes the manifest of a snapshot that no longer exists. */

@@ -10,9 +10,10 @@ import { FORMER_SIDECARS } from './version-1.ts';
  * - `keep`: the backup is the last good one before a break. A listing shows this even after a lifecycle rule has
  *   archived the manifest.
  * - `restored`: the backup was restored. Only the time at which the store received this mark counts.
+ * - `deleting`: retention has begun to delete the backup, so its missing snapshot is no loss.
  * - `damaged`: the backup has failed a verification. Numbered findings may follow: see {@link findDamageMark}.
  */
-const SIDECARS = ['keep', 'restored', 'damaged', ...FORMER_SIDECARS] as const;
+const SIDECARS = ['keep', 'restored', 'deleting', 'damaged', ...FORMER_SIDECARS] as const;
 
 /** The source of a regular expression that matches the suffix of any sidecar, without its dot. */
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;

@@ -40,9 +40,9 @@ export class FileStore implements ObjectStore {
     this.#options = { partSize, timeout };
   }
 
-  async begin(key: string, signal: AbortSignal): Promise<Upload> {
+  async begin(key: string, signal: AbortSignal, partSize = this.#options.partSize): Promise<Upload> {
     const steps = await untilAborted(() => FileUpload.begin(this.#folder, key), signal);
-    return new PartUpload(steps, { ...this.#options, key, concurrency: 1, maxParts: Infinity, signal });
+    return new PartUpload(steps, { ...this.#options, partSize, key, concurrency: 1, maxParts: Infinity, signal });
   }
 
   findMisplacement(): Promise<Failure | undefined> {
@@ -50,7 +50,8 @@ export class FileStore implements ObjectStore {
   }
 
   async putNew(key: string, body: Buffer, signal: AbortSignal): Promise<void> {
-    const upload = await this.begin(key, signal);
+    // A buffer of the usual size would cost more than the write.
+    const upload = await this.begin(key, signal, body.length + 1);
     try {
       await upload.write(body);
       await upload.commit();

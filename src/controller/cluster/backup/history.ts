@@ -46,7 +46,7 @@ export interface BackupStatusUpdate {
 
 /** The stored history plus all backups and listings that have ended since it was written. */
 export function updateHistory(ctx: ReadContext, observed: ObservedBackups): BackupStatusUpdate {
-  const { status: stored = {}, metadata } = ctx.cluster;
+  const { status: stored = {} } = ctx.cluster;
   const target = targetUrl(observed.spec.target);
   const before = statusFor(stored.backup ?? {}, target);
   const listings = outcomesOf(observed.inventories);
@@ -55,16 +55,7 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   // Backups come first: a listing that overlaps one is out of date, and any other listing is newer.
   for (const outcome of uncountedOutcomes(before, backups)) history = addBackup(ctx, history, outcome, observed);
   for (const outcome of uncountedOutcomes(before, listings)) history = addListing(ctx, history, outcome, observed);
-  const { clusterId } = stored;
-  const accepted = metadata.annotations?.[ACCEPTED];
-  const listed = withMissingStart(history.status, ownFirstBackup(ctx));
-  const live = liveServers(ctx);
-  const own = withEarlierBackup(listed, clusterId);
-  // Data that a restore has brought is no successor, although the folder has no backup of it yet.
-  const known = live.restored.some((key) => isOfCluster(key, clusterId)) ? own : withListedPredecessor(own, clusterId);
-  const open = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
-  const replaced = ctx.spec.external ? withReplacedServers(open, { ...live, accepted }) : open;
-  const status = withOwnSuccess(replaced, clusterId);
+  const status = withLiveData(ctx, withMissingStart(history.status, ownFirstBackup(ctx)));
   const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
@@ -80,6 +71,18 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
     status: { ...status, nextRun, dueSince, listedTime, executorImage, executorProblem, countedJobs },
     events: [...history.events, ...predecessorEvents(before, status)],
   };
+}
+
+/** Holds the known backups against the data that the servers have now, and against what a person has accepted. */
+function withLiveData(ctx: ReadContext, listed: BackupStatus): BackupStatus {
+  const accepted = ctx.cluster.metadata.annotations?.[ACCEPTED];
+  const live = liveServers(ctx);
+  const { clusterId, restored } = live;
+  const own = withEarlierBackup(listed, clusterId);
+  // Data that a restore has brought is no successor, although the folder has no backup of it yet.
+  const known = restored.some((key) => isOfCluster(key, clusterId)) ? own : withListedPredecessor(own, clusterId);
+  const open = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
+  return withOwnSuccess(ctx.spec.external ? withReplacedServers(open, { ...live, accepted }) : open, clusterId);
 }
 
 /** Why the executor `image` does not work with the operator, according to the last of its runs that shows it. */

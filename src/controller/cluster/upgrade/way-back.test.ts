@@ -37,7 +37,8 @@ test.each([0, 6])(
 
 test('if a restore has discarded the newest backup of a refused version, each candidate gets its command', async () => {
   const kube = await new RunningCluster().start({ version: '2.6.3' });
-  const [restored, discarded] = [await backUp(kube, 'older'), await backUp(kube, 'newest')];
+  const restored = await backUp(kube, 'older');
+  const discarded = await backUp(kube, 'newest');
   const doubt = { reason: 'Restored', alternatives: [posix.basename(restored)] };
   const status = { backup: { versions: [{ version: '2.6.3', key: discarded, doubt }] } };
   const advice = adviceOnDowngrade({ ...kube.cluster, status }, { writer: '2.6.4', wanted: '2.6.3', isDown: false });

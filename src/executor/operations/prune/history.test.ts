@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
-import { clusterPrefix, indexKey, manifestKey, unlistedKey } from '../../../archive/keys.ts';
+import { clusterPrefix, indexKey, manifestKey } from '../../../archive/keys.ts';
 import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../../archive/testing/generate.ts';
 import { readState } from '../../../archive/testing/read-state.ts';
@@ -150,9 +150,8 @@ test('100,000 foreign objects are neither kept in memory nor touched', async () 
   const { deleted, adopted, notes } = await bucket.backUp(2);
   expect([deleted, adopted, notes]).toEqual([[bucket.at(0).key], [], []]);
   const own = [PREFIX, ...bucket.backups.flatMap(({ key }) => [key, manifestKey(key), `${key}.restored`])];
-  expect(bucket.store.requests.filter((request) => !own.includes(request.split(' ')[1] ?? ''))).toEqual([
-    `read ${unlistedKey(PREFIX)}`,
-  ]);
+  const others = bucket.store.requests.filter((request) => !own.includes(request.split(' ')[1] ?? ''));
+  expect(others.filter((request) => !/\.snap\.deleting$|unlisted\.json$/.test(request))).toEqual([]);
   expect((await listObjects(bucket.store, PREFIX, signal)).objects.size).toBe(4);
 });
 
