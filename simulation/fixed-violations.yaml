@@ -3001,3 +3001,38 @@
       - { do: backUpWithWrongClock, hours: -3 }
       - { do: disableEngine, engine: apps }
       - { do: backUp }
+
+- id: kept-date/earlier
+  says: Two losses keep one backup, and a restore ends the one with the later date.
+  history:
+    site: servers
+    seed: 67870660
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, minAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: storeOutage }
+      - { do: backUp }
+      - { do: setRetention, retention: { maxCount: 3, keepLostForDays: 30 } }
+      - { do: addEmptyEngine }
+      - { do: storeOutage }
+      - { do: testRestore, row: 1 }
+      - { do: addPrivateKey, type: ssh }
+      - { do: verifyAll, asRoutine: true }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUpWithOtherPeriod, days: 90, afterDays: 0 }
+      - { do: removeNamespaces }
+      - { do: backUpWithOtherPeriod, days: 90, afterDays: 0 }
+      - { do: deletePrivateKey, type: ssh }
+      - { do: restoreOnly, isNamed: false, writes: 4, diesAfter: 4 }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: false, row: -1, writes: 4, diesAfter: 0 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: true, row: -1, writes: 3, diesAfter: 0 }

@@ -1,4 +1,4 @@
-import { mkdir, rename, symlink } from 'node:fs/promises';
+import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { DeleteObjectCommand, DeleteObjectsCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { beforeAll, describe, expect, test } from '@jest/globals';
@@ -165,6 +165,48 @@ describe('on MinIO', () => {
     });
     // Two backups, and the note of the unlisted one.
     expect([called, await harness.objects()]).toMatchObject([['/down'], { length: 5 }]);
+  });
+
+  test('while the list ends before a backup, each command that needs it refuses, and a full name still works', async () => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    const listed = await backUp(harness);
+    const objects = [];
+    for await (const each of (await openFor(minio().target(harness.bucket), minio().credentials)).list(
+      '',
+      neverAborted,
+    ))
+      objects.push(
+        `<Contents><Key>${each.key}</Key><Size>${each.bytes}</Size>` +
+          `<LastModified>${each.modified.toISOString()}</LastModified></Contents>`,
+      );
+    await using proxy = await FaultProxy.start(minio().address);
+    proxy.inject({
+      when: isList,
+      respondWith: { status: 200, body: NOTHING.body.replace('><', `>${objects.join('')}<`) },
+    });
+    await using folder = await Folder.start();
+    await writeFile(
+      join(folder.address, 'seal.hcl'),
+      `seal "static" { current_key_id = "k", current_key = "${'1'.repeat(64)}" }`,
+    );
+    const options = {
+      target: { endpoint: proxy.address },
+      env: { REHEARSAL_SEAL_FILE: join(folder.address, 'seal.hcl') },
+    };
+    const unlisted = (await harness.run(['backup', '--listing-wait=1s'], options)).report?.backup?.key ?? '';
+    const commands = [
+      ['list'],
+      ['recover', 'kv/a', '--to=kv/a', '--yes'],
+      ['rehearse'],
+      ['verify', '--all'],
+      ['prune', '--max-count=1'],
+    ];
+    for (const args of commands)
+      expect([args, await harness.run(args, options)]).toMatchObject([
+        args,
+        { exitCode: 27, stderr: expect.stringMatching(`${unlisted} is stored, but[^]*${listed}`) },
+      ]);
+    expect(await harness.run(['verify', unlisted], options)).toMatchObject({ exitCode: 0 });
   });
 
   test('an object with the name of the folder is named by each command that it misleads', async () => {

@@ -48,6 +48,8 @@ export interface Break {
   readonly endedAt?: string | undefined;
   /** Set if the break raises no alarm. */
   readonly kept?: { readonly since: string; readonly start: Date; readonly until: Date } | undefined;
+  /** Set with `kept`: until when its newest backup stays, for this or any other loss. */
+  readonly staysUntil?: Date | undefined;
   /** Set for a loss that raises no alarm: of an auth method, a namespace, or only old versions of secrets. */
   readonly isQuiet?: boolean | undefined;
   /** Set if the break was read from a mark. */

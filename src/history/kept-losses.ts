@@ -48,13 +48,23 @@ export function keepLosses(
   // Engines that were lost together with half of all entries belong to that break of the whole cluster, and stay
   // alarms.
   const ofCluster = new Set(all.flatMap(({ keepsAll, endedAt, firstBad }) => (keepsAll && !endedAt ? firstBad : [])));
-  return all.map((each) => {
+  const dated = all.map((each): Break => {
     const { kind, firstBad, endedAt } = each;
     const from = endedAt ?? (kind === 'EntriesLost' && !ofCluster.has(firstBad) ? firstBad : undefined);
     const later = from === undefined ? [] : backupsFrom(from, each, lineage);
     const kept = findPeriod(each, { lineage, later, stored: storedFor(each), keepLostFor });
     return kept === undefined ? each : { ...each, kept };
   });
+  const ends = lastEnds([
+    ...periods,
+    ...dated.flatMap(({ withData, kept }) => (kept ? withData.map((key) => ({ key, ...kept })) : [])),
+  ]);
+  return dated.map((each) => (each.kept ? { ...each, staysUntil: ends.get(newestWithData(each)) } : each));
+}
+
+/** Returns, by key, until when each backup stays. Several losses can keep the same one. */
+export function lastEnds(periods: readonly LossPeriod[]): Map<string, Date> {
+  return new Map(periods.toSorted((a, b) => +a.until - +b.until).map(({ key, until }) => [key, until]));
 }
 
 /** Returns the backups from the key `from` on. If that one is deleted, they begin after those with the lost data. */

@@ -88,22 +88,16 @@ function nameBackups(
   return { backup: nameOf(last, offered.newest.key), ...(since && { since }), ...(older.length > 0 && { older }) };
 }
 
-/** Returns, by key, until when the breaks without an alarm keep a backup. Several losses can keep the same one. */
-function endsOfKeeping(breaks: readonly Break[]): Map<string, Date> {
-  const ends = breaks.flatMap(({ withData, kept }) => (kept ? withData.map((key) => [key, kept.until] as const) : []));
-  return new Map(ends.sort(([, a], [, b]) => a.getTime() - b.getTime()));
-}
-
 /** Lists what a backup lacks: one loss for each engine, and one for each break of the whole cluster. */
 export function listLosses(breaks: readonly Break[], offered: OfferedBackup): ReportedLoss[] {
-  const ends = endsOfKeeping(breaks);
   return groupByEngine(breaks.map((each) => seenFrom(offered.newest, each, offered.lineage))).flatMap((group) => {
     // An earlier loss of old versions must not stand for that of the whole engine.
     const first = group.find(({ isQuiet }) => isQuiet !== true) ?? group[0];
     if (first === undefined) return [];
     const { engine, kept } = first;
     const keys = keysWithData(group, offered);
-    const until = group.some(isAlarm) ? undefined : (ends.get(keys[0] ?? '') ?? kept?.until);
+    const last = group.find((each) => newestWithData(each) === keys[0]);
+    const until = group.some(isAlarm) ? undefined : (last?.staysUntil ?? kept?.until);
     return {
       what: describeLack(first, group, offered),
       ...(engine && { engine: engine.id }),

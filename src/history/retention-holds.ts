@@ -11,12 +11,12 @@ import { byKey } from '../base/paths.ts';
 import { formatTime } from '../base/units.ts';
 import { backupName, isAccepted } from './acceptance.ts';
 import { isFromElsewhere, sourceUrl } from './addresses.ts';
-import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
+import { canBeLatest, hasOperatorOrigin, type ListedBackup, positionIn } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { MAX_OTHER_SERVERS } from './clones.ts';
 import { hasId } from './counts.ts';
 import { type Break, byScope, type History, type LossPeriod, openRestores, restoredKey } from './history.ts';
-import { isAlarm } from './kept-losses.ts';
+import { isAlarm, lastEnds } from './kept-losses.ts';
 import { byFinish } from './latest.ts';
 import type { CallerContext, Lineage } from './lineage.ts';
 import { advisedBackup, listLosses, type OfferedBackup } from './losses.ts';
@@ -157,12 +157,19 @@ export function lossOfPredecessors(earlier: readonly ListedBackup[], breaks: rea
 /** Returns the rule that keeps each backup until its last period ends, unless a later backup is accepted. */
 export function ruleOfPeriods(periods: readonly LossPeriod[], lineage: Lineage, now: Date): KeepRule {
   const acceptance = acceptanceContext(lineage.backups, lineage.accepted);
-  const position = new Map(lineage.backups.map(({ key }, at) => [key, at]));
   const start = lineage.backups.length - lineage.compared.length;
-  const isGivenUp = (key: string): boolean => (position.get(key) ?? (isAccepted(key, acceptance) ? -1 : start)) < start;
-  const running = periods.filter(({ key, until }) => until > now && !isGivenUp(key));
-  const ends = new Map(running.sort((a, b) => +a.until - +b.until).map(({ key, until }) => [key, formatTime(until)]));
-  return ['BeforeLoss', (key) => ends.has(key) && ` ${ends.get(key)}`];
+  const isGivenUp = (key: string): boolean => {
+    const at = positionIn(lineage.backups, key);
+    return at < 0 ? isAccepted(key, acceptance) : at < start;
+  };
+  const ends = lastEnds(periods.filter(({ key, until }) => until > now && !isGivenUp(key)));
+  return [
+    'BeforeLoss',
+    (key) => {
+      const until = ends.get(key);
+      return until !== undefined && ` ${formatTime(until)}`;
+    },
+  ];
 }
 
 /**
