@@ -34,7 +34,7 @@ async function fill(harness: ExecutorHarness, hours: number): Promise<void> {
   });
 }
 
-test.each([10, 60])('with %i backups, backup, prune of one and restore make at most 30 requests', async (count) => {
+test.each([10, 60])('with %i backups, a run makes at most 30 requests, and 3 to announce a deletion', async (count) => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   await fill(harness, count - 2);
   // This run reads all manifests, and writes the index.
@@ -47,7 +47,9 @@ test.each([10, 60])('with %i backups, backup, prune of one and restore make at m
       ...(token && { token }),
     });
     expect(exitCode).toBe(0);
-    expect(proxy.requests.length).toBeLessThanOrEqual(30);
+    const forMark = proxy.requests.filter(({ path }) => path.endsWith('.deleting')).length;
+    expect(proxy.requests.length - forMark).toBeLessThanOrEqual(30);
+    expect(forMark).toBe(args[0] === 'restore' ? 0 : 3);
     return report;
   };
   // The fourth run replaces the index.

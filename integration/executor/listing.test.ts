@@ -197,7 +197,7 @@ describe('on MinIO', () => {
     const commands = [
       ['list'],
       ['recover', 'kv/a', '--to=kv/a', '--yes'],
-      ['rehearse'],
+      ['rehearse', `--server-binary=${process.execPath}`],
       ['verify', '--all'],
       ['prune', '--max-count=1'],
     ];

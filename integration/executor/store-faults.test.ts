@@ -127,7 +127,8 @@ describe('credentials', () => {
       report: { ok: false, failure: { code: 'retention-failed' }, backup: { provenBy: expect.any(String) } },
     });
     expect(run.stderr).toContain('1 of 1 old backups could not be deleted');
-    expect(await harness.objects()).toHaveLength(4);
+    // Both backups, and the mark that announced the deletion.
+    expect(await harness.objects()).toHaveLength(5);
   });
 
   test('are tried one by one by check, which prints the smallest policy', async () => {
