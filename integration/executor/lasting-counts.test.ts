@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { ArchiveVerifier } from '../../src/archive/archive.ts';
-import { type EngineCounts, readList } from '../../src/archive/engine-list.ts';
+import { type EngineCounts, listedIds } from '../../src/archive/engine-list.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
 import { type MountCategory, needsPlugin } from '../../src/model/mount-types.ts';
 import { transitSealAt } from '../sandbox/executor-container.ts';
@@ -27,7 +27,7 @@ async function countsOf(server: OpenBaoServer): Promise<Counts> {
   const archive = await verifier.end();
   const { contents } = describeArchive(archive, 'any');
   if (contents === undefined) throw new Error('the snapshot has no counts');
-  const listed = readList(contents).engines;
+  const listed = listedIds(contents).engines;
   const mounts = Object.entries((await server.read('sys/mounts')) as Record<string, { uuid: string }>);
   return {
     stored: archive.contents?.entries ?? 0,

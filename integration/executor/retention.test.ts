@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { retentionSettings } from '../../src/api/retention-settings.ts';
-import { readList } from '../../src/archive/engine-list.ts';
+import { listedIds } from '../../src/archive/engine-list.ts';
 import { acceptedKey } from '../../src/archive/keys.ts';
 import type { BackupManifest } from '../../src/archive/manifest.ts';
 import { parseManifest } from '../../src/executor/repository/manifest-io.ts';
@@ -158,7 +158,7 @@ describe('retention', () => {
     expect(good.seal.rootKeyId).toBe(good.seal.keyId);
     const countsOf = async (path: string): Promise<unknown> => {
       const { uuid } = (await server.read(path)) as { uuid: string };
-      return good.contents && readList(good.contents).engines.get(uuid.slice(0, 8));
+      return good.contents && listedIds(good.contents).engines.get(uuid.slice(0, 8));
     };
     expect(await countsOf('sys/mounts/small')).toMatchObject({ secrets: 2, versions: 3 });
     expect(await countsOf('team/sys/mounts/kv')).toMatchObject({ entries: 1 });

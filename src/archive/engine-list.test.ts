@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { MAX_IDS } from './census.ts';
 import { describeEngine } from './engine-kinds.ts';
-import { describeUnlisted, listContents, MAX_LISTED_ENGINES, readList } from './engine-list.ts';
+import { describeUnlisted, listContents, MAX_LISTED_ENGINES, listedIds } from './engine-list.ts';
 import type { Listable } from './lasting.ts';
 
 const NONE = { secrets: 0, versions: 0, keys: 0 };
@@ -11,7 +11,7 @@ const contentsOf = (engines: readonly Listable[], authMethods: string[] = [], na
   engines: engines.length,
   ...listContents(engines, { authMethods, namespaces }),
 });
-const enginesOf = (list: string) => readList({ entries: 0, engines: 0, list }).engines;
+const enginesOf = (list: string) => listedIds({ entries: 0, engines: 0, list }).engines;
 
 test('private keys come first, then the size, and of the engines without data only KV 2 is listed', () => {
   const identities = { count: 2, kilobytes: 1, oidcEntries: 0 };
@@ -28,7 +28,7 @@ test('private keys come first, then the size, and of the engines without data on
   expect(contents.list).toBe(
     't:transit:11:11 p:pki:5:1:123456 k:apps:24:10:9 i:people:4:2:1:0 x:plain:3 k:empty:0:0:0 a:userpass n:team',
   );
-  expect(readList(contents)).toEqual({
+  expect(listedIds(contents)).toEqual({
     engines: new Map([
       ['transit', { ...NONE, kind: 'transit', entries: 11, keys: 11 }],
       ['pki', { ...NONE, kind: 'pki', entries: 5, keys: 1, keyDigests: '123456' }],
@@ -69,7 +69,7 @@ test.each<Omit<Listable, 'id'>>([
     ids(MAX_IDS),
   );
   expect(contents.list.length).toBeLessThan(700_000);
-  expect(readList(contents).engines.size).toBe(MAX_LISTED_ENGINES);
+  expect(listedIds(contents).engines.size).toBe(MAX_LISTED_ENGINES);
   expect(contents.largestUnlisted).toEqual({ entries: counts.lasting, keys: counts.keys ?? 0 });
   expect(describeUnlisted(contents)).toEqual(
     expect.arrayContaining(['the smallest engines', 'the auth methods', 'the namespaces']),

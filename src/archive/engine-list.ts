@@ -77,7 +77,7 @@ function countsOf({ kind, entries, secrets, versions, keys, keyDigests, identiti
 const parsed = new WeakMap<ManifestContents, ListedIds>();
 
 /** Reads the list of a manifest. An engine with an unknown letter has no kind, and keeps its entries. */
-export function readList(contents: ManifestContents): ListedIds {
+export function listedIds(contents: ManifestContents): ListedIds {
   return parsed.getOrInsertComputed(contents, ({ list }) => {
     const listed = { engines: new Map(), authMethods: new Set<string>(), namespaces: new Set<string>() };
     for (const [code = '', id, ...counts] of list.split(' ').map((item) => item.split(':'))) {
@@ -145,7 +145,7 @@ function withDigestsThatFit(ranked: readonly (readonly [string, EngineCounts])[]
 /** Names what a manifest has no room for, and whose loss only counts can show. */
 export function describeUnlisted(contents: ManifestContents): string[] {
   const { unlisted = [], largestUnlisted } = contents;
-  const counted = readList(contents)
+  const counted = listedIds(contents)
     .engines.values()
     .filter(({ keyDigests }) => keyDigests === undefined);
   const keys = counted.reduce((sum, engine) => sum + (engine.keys ?? 0), 0);

@@ -4,7 +4,7 @@
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { ID_KINDS, type IdKind } from '../archive/census.ts';
-import { readList } from '../archive/engine-list.ts';
+import { listedIds } from '../archive/engine-list.ts';
 import { namespaceOfMappings } from '../archive/external-keys.ts';
 import type { ListedBackup } from './backup.ts';
 import {
@@ -87,7 +87,7 @@ function compareIds(peaks: Peaks, backup: ListedBackup): DetectedLoss[] {
     const older = peaks.ids.get(kind);
     peaks.ids.set(kind, backup);
     if (older?.contents === undefined || backup.contents === undefined) return [];
-    return [...readList(older.contents)[kind].difference(readList(backup.contents)[kind])].map((id) => {
+    return [...listedIds(older.contents)[kind].difference(listedIds(backup.contents)[kind])].map((id) => {
       const lacks = describeId(kind, id);
       const message = `${lacks} is empty or gone in backup ${nameOf(backup.key)}`;
       const more = { engine: { id, hasVanished: false }, isQuiet: true, lacks, message };

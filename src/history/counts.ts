@@ -1,6 +1,6 @@
 /** Reads the counts of user data from manifests, and compares the totals of two backups. */
 import { ID_KINDS, type IdKind } from '../archive/census.ts';
-import { type EngineCounts, readList } from '../archive/engine-list.ts';
+import { type EngineCounts, listedIds } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 
 /** A count that reaches this share of an earlier count stands for about the same data. */
@@ -8,7 +8,7 @@ export const REGAINED = 0.9;
 
 /** Returns the secrets engines that a manifest lists, by their short IDs, or undefined if it has no counts. */
 export function listedEngines({ contents }: ListedBackup): ReadonlyMap<string, EngineCounts> | undefined {
-  return contents && readList(contents).engines;
+  return contents && listedIds(contents).engines;
 }
 
 /** Whether a manifest lists all that its backup has of a kind. */
@@ -18,7 +18,7 @@ export function listsAll({ contents }: ListedBackup, kind: IdKind | 'engines' | 
 
 /** Returns whether a short ID is that of an auth method or of a namespace in a backup, if it is either. */
 export function kindOfId({ contents }: ListedBackup, id: string): IdKind | undefined {
-  return contents && ID_KINDS.find((kind) => readList(contents)[kind].has(id));
+  return contents && ID_KINDS.find((kind) => listedIds(contents)[kind].has(id));
 }
 
 /** Whether a backup is known to have the engine, auth method or namespace with this short ID. */

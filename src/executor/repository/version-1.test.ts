@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
-import { readList } from '../../archive/engine-list.ts';
+import { listedIds } from '../../archive/engine-list.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { contentsWith, DAY_MS } from '../../history/testing/days.ts';
@@ -50,7 +50,7 @@ test('two engines with one short ID do not shift the others', () => {
 test('a full list may have left out engines as large as its last, with keys', () => {
   const engines = Array.from({ length: 1_500 }, (_, at) => `${at}:${2_000 - at}`).join(' ');
   const { contents } = convert({ engines, lasting: { entries: 1, mounts: 1_600, engines: 'x'.repeat(1_500) } });
-  expect([contents && readList(contents).engines.size, contents?.largestUnlisted]).toEqual([
+  expect([contents && listedIds(contents).engines.size, contents?.largestUnlisted]).toEqual([
     1_500,
     { entries: 501, keys: 501 },
   ]);

@@ -1,5 +1,5 @@
 /** What manifests show about a secrets engine. They have its ID and its counts, but not its path, and no names. */
-import { type EngineCounts, readList } from '../../../archive/engine-list.ts';
+import { type EngineCounts, listedIds } from '../../../archive/engine-list.ts';
 import { type BackupFacts, manifestIn } from '../../../archive/facts.ts';
 
 /**
@@ -11,7 +11,7 @@ const CHECKED = { next: 30, beforeLoss: 10 };
 /** The engines in a manifest by their short IDs; undefined if it does not list them all. */
 export function enginesIn(facts: BackupFacts): ReadonlyMap<string, EngineCounts> | undefined {
   const { contents } = manifestIn(facts) ?? {};
-  return contents === undefined || contents.unlisted?.includes('engines') ? undefined : readList(contents).engines;
+  return contents === undefined || contents.unlisted?.includes('engines') ? undefined : listedIds(contents).engines;
 }
 
 function countsOf(facts: BackupFacts, mountId: string | undefined): EngineCounts | undefined {
