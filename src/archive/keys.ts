@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { Failure } from '../base/failure.ts';
 import { isShortId } from './short-id.ts';
 
@@ -99,6 +100,11 @@ export function isSameBackup(original: string, found: string): boolean {
 /** Where the manifest of a backup is. It is written last: an object without one is not a backup. */
 export function manifestKey(key: string): string {
   return `${key}.json`;
+}
+
+/** The key of a backup in another location of its cluster. */
+export function keyBelow(prefix: string, key: string): string {
+  return prefix + posix.basename(key);
 }
 
 /** What the keys of the objects of `check` begin with, below a cluster's prefix. */

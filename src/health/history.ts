@@ -154,7 +154,7 @@ export function isOfOtherCluster(key: string, clusterId: string | undefined): bo
 
 /** The listed backups that can be the latest. A pre-restore backup has data that was replaced. */
 export function regularBackups({ recent = [] }: BackupStatus): BackupMade[] {
-  return recent.filter(({ kind }) => kind !== 'pre-restore');
+  return recent.filter(canBeLatest);
 }
 
 /**

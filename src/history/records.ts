@@ -2,8 +2,8 @@
  * The formats of the objects in a cluster's folder that record restores, acceptances, breaks and periods. Each object
  * is written once, and never changed.
  */
-import { posix } from 'node:path';
 import * as z from 'zod';
+import { keyBelow } from '../archive/keys.ts';
 import { BREAK_KINDS, type LossPeriod, type Restore } from './history.ts';
 
 const line = z.string().regex(/^\P{Cc}+$/u);
@@ -117,6 +117,6 @@ export function restoreFromRecords(
 /** Returns a period with the keys that its backups have below a prefix. */
 export function periodBelow(prefix: string, period: LossPeriod): LossPeriod {
   const { key, since, ends } = period;
-  const moved = (other: string): string => prefix + posix.basename(other);
+  const moved = (other: string): string => keyBelow(prefix, other);
   return { ...period, key: moved(key), since: since && moved(since), ends: ends && moved(ends) };
 }

@@ -13,7 +13,7 @@ import type { ListedBackup } from '../../history/backup.ts';
 import type { History } from '../../history/history.ts';
 import type { Leftover } from '../../history/retention-holds.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
-import { type Listing, snapshotKeyOf } from './listing.ts';
+import { type Listing, restoredTimes, snapshotKeyOf } from './listing.ts';
 import { missingManifest } from './manifest-io.ts';
 import { type ReadJson, readPast } from './past.ts';
 import { type DamageMark, findDamageMark, sidecarKey } from './sidecars.ts';
@@ -104,15 +104,6 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
     records: listing.records.map(({ key }) => key),
   };
   return { backups, orphans, withoutObject, invalid, archived, unusable, sidecars, ...past, ...times };
-}
-
-function restoredTimes({ objects, snapshots }: Listing): Map<string, Date> {
-  return new Map(
-    snapshots.flatMap(({ key }) => {
-      const mark = objects.get(sidecarKey({ key, kind: 'restored' }));
-      return mark === undefined ? [] : [[key, mark.modified] as const];
-    }),
-  );
 }
 
 function unusableOrphan({ key, modified }: ObjectInfo): Unusable {

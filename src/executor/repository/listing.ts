@@ -2,7 +2,7 @@
 import { indexNumber, isProbeKey, isRecordKey, parseObjectKey, pruneRecordNumber } from '../../archive/keys.ts';
 import { byKey, folderOf } from '../../base/paths.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
-import { SIDECAR_KINDS } from './sidecars.ts';
+import { SIDECAR_KINDS, sidecarKey } from './sidecars.ts';
 
 /** Our objects in a cluster's folder. Foreign objects and subfolders are left out, so they take no memory. */
 export interface Listing {
@@ -105,4 +105,14 @@ function objectGroup({ key }: ObjectInfo): 'snapshots' | 'manifests' | 'sidecars
   if (isRecordKey(key, folderOf(key))) return 'records';
   if (key.endsWith('.snap')) return 'snapshots';
   return key.endsWith('.json') ? 'manifests' : 'sidecars';
+}
+
+/** When the store received the mark `.restored` of each snapshot that has one. */
+export function restoredTimes({ objects, snapshots }: Listing): Map<string, Date> {
+  return new Map(
+    snapshots.flatMap(({ key }) => {
+      const mark = objects.get(sidecarKey({ key, kind: 'restored' }));
+      return mark === undefined ? [] : [[key, mark.modified] as const];
+    }),
+  );
 }

@@ -22,7 +22,7 @@ const versionSchema = z.object({ version: z.int() }).catch({ version: 0 });
  * @throws {Failure} `not-a-backup` if it is not one, or has an unknown version
  */
 export function parseManifest(text: string, name = 'manifest'): BackupManifest {
-  const value = convertManifest(parseJson(text));
+  const value = parseJson(text);
   const { version } = versionSchema.parse(value);
   if (version > MANIFEST_VERSION) {
     const problem = `has version ${version}, but this program only knows versions up to ${MANIFEST_VERSION}`;
@@ -30,7 +30,7 @@ export function parseManifest(text: string, name = 'manifest'): BackupManifest {
       hint: 'It was written by a newer version of this program. Use that one, or a later one.',
     });
   }
-  const { data, error } = manifestSchema.safeParse(value);
+  const { data, error } = manifestSchema.safeParse(version === 1 ? convertManifest(value) : value);
   if (data) return data;
   const [issue] = error.issues;
   const problem = issue?.path.length ? `${issue.path.join('.')}: ${issue.message}` : 'it is no JSON object';

@@ -25,7 +25,7 @@ import {
   startedSchema,
   type StoredRecord,
 } from '../../history/records.ts';
-import { type Listing, snapshotKeyOf } from './listing.ts';
+import { type Listing, restoredTimes, snapshotKeyOf } from './listing.ts';
 import { sidecarKey } from './sidecars.ts';
 import { convertRestores, replacedSchema, RESTORE_MARKS, type RestoreMark } from './version-1.ts';
 
@@ -34,7 +34,7 @@ export type ReadJson = <T>(key: string, schema: z.ZodType<T>) => Promise<T | und
 
 type Read = <T>(key: string, schema: z.ZodType<T>) => Promise<StoredRecord<T> | undefined>;
 
-/** Reads the restores, acceptances and marks of breaks from the records and sidecars of a listing. */
+/** Reads the restores, acceptances, periods and marks of breaks from the records and sidecars of a listing. */
 export async function readPast(listing: Listing, backups: readonly ListedBackup[], json: ReadJson): Promise<Past> {
   const read: Read = async (key, schema) => {
     const received = listing.objects.get(key)?.modified;
@@ -96,11 +96,14 @@ async function readPeriod(record: string, read: Read): Promise<LossPeriod[]> {
 }
 
 /** A mark `.restored` counts only if no other restore names its backup, since a move of the bucket changes its time. */
-function restoresOfMarks({ snapshots, objects }: Listing, known: readonly Restore[]): Restore[] {
+function restoresOfMarks(listing: Listing, known: readonly Restore[]): Restore[] {
   const named = new Set(known.map(({ restored = '' }) => posix.basename(restored)));
-  return snapshots.flatMap(({ key }) => {
-    const mark = objects.get(sidecarKey({ key, kind: 'restored' }));
-    if (mark === undefined || named.has(posix.basename(key))) return [];
-    return { record: mark.key, restored: key, received: mark.modified, beside: key };
-  });
+  return [...restoredTimes(listing)]
+    .filter(([key]) => !named.has(posix.basename(key)))
+    .map(([key, received]) => ({
+      record: sidecarKey({ key, kind: 'restored' }),
+      restored: key,
+      received,
+      beside: key,
+    }));
 }

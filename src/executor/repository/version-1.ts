@@ -32,7 +32,6 @@ const countsSchema = z.object({
 type Counts = z.output<typeof countsSchema>;
 
 const manifestSchema = z.looseObject({
-  version: z.literal(1),
   contents: countsSchema.optional().catch(undefined),
   openbao: z.looseObject({ version: text }).optional().catch(undefined),
 });
@@ -40,10 +39,9 @@ const manifestSchema = z.looseObject({
 /** A list of this length may have left out smaller engines. */
 const FULL_LIST = 1_500;
 
-/** Converts the JSON of a manifest of version 1 to version 2. Any other value is returned as it is. */
+/** Converts the JSON of a manifest of version 1 to version 2. */
 export function convertManifest(value: unknown): unknown {
-  const { data } = manifestSchema.safeParse(value);
-  if (data === undefined) return value;
+  const data = manifestSchema.parse(value);
   // The first manifests name no product, and the first release of OpenBao was 2.0.
   const product = data.openbao?.version?.startsWith('1.') === true ? 'vault' : undefined;
   return { product, ...(value as object), version: 2, contents: data.contents && convertCounts(data.contents) };

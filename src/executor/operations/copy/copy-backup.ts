@@ -1,5 +1,5 @@
 import { about, objectProblem } from '../../../archive/backup-names.ts';
-import { manifestKey } from '../../../archive/keys.ts';
+import { keyBelow, manifestKey } from '../../../archive/keys.ts';
 import { type BackupManifest, requireDescribed } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
@@ -11,7 +11,6 @@ import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { endMark } from '../verify/update-mark.ts';
-import { keyBelow } from './plan.ts';
 import { copyKeepMark, type Ends } from './records.ts';
 
 /** What a backup is copied with. */

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { sameLocation } from '../../../api/target-location.ts';
 import { objectProblem } from '../../../archive/backup-names.ts';
-import { checkPrefix, parseObjectKey } from '../../../archive/keys.ts';
+import { checkPrefix, keyBelow, parseObjectKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
 import { sentences, type Words, words } from '../../../base/words.ts';
 import { backupName } from '../../../history/acceptance.ts';
@@ -20,7 +20,7 @@ import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { verifyMarked } from '../verify/stored.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
 import { notesOnCopy } from './notes.ts';
-import { type CopyPlanning, correctBackdatedTimes, keyBelow, wantedBackups } from './plan.ts';
+import { type CopyPlanning, correctBackdatedTimes, wantedBackups } from './plan.ts';
 import { copyKeepMark, copyRecords, lacksKeepMark } from './records.ts';
 import { type Copied, makeRoom, previewCopy, retainCopy, type Retained } from './retention.ts';
 

@@ -1,9 +1,10 @@
+import { keyBelow } from '../../../archive/keys.ts';
 import type { Failure } from '../../../base/failure.ts';
 import { sentences, type Words, words } from '../../../base/words.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
-import { type CopyPlanning, keyBelow } from './plan.ts';
+import type { CopyPlanning } from './plan.ts';
 import type { Ends } from './records.ts';
 
 type Run = Ends & CopyPlanning;

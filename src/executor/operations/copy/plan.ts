@@ -1,4 +1,4 @@
-import { posix } from 'node:path';
+import { keyBelow } from '../../../archive/keys.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { type Past, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup, newestBackup } from '../../../history/latest.ts';
@@ -19,11 +19,6 @@ export interface CopyPlanning {
   readonly accepted?: string | undefined;
   readonly addresses?: readonly string[] | undefined;
   readonly now: Date;
-}
-
-/** The key of a backup in another location of its cluster. */
-export function keyBelow(prefix: string, key: string): string {
-  return prefix + posix.basename(key);
 }
 
 /**

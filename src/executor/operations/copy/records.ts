@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { acceptedKey, endedKey, startedKey } from '../../../archive/keys.ts';
+import { acceptedKey, endedKey, keyBelow, startedKey } from '../../../archive/keys.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { isAfter, type Restore, startOfBackup, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup } from '../../../history/latest.ts';
@@ -11,7 +11,7 @@ import { recordOfPeriod } from '../../repository/periods.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { ignoreRefusal } from '../../repository/small-objects.ts';
-import { type CopyPlanning, keyBelow } from './plan.ts';
+import type { CopyPlanning } from './plan.ts';
 
 /** Both ends of a copy, and what they had when the run began. */
 export interface Ends extends Pick<CopyPlanning, 'now' | 'origin'> {

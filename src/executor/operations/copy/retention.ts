@@ -1,4 +1,4 @@
-import { parseObjectKey } from '../../../archive/keys.ts';
+import { keyBelow, parseObjectKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { byKey } from '../../../base/paths.ts';
 import { type Words, words } from '../../../base/words.ts';
@@ -15,7 +15,7 @@ import { snapshotKeyOf } from '../../repository/listing.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
-import { type CopyPlanning, keyBelow, pastOfBoth, wantedBackups } from './plan.ts';
+import { type CopyPlanning, pastOfBoth, wantedBackups } from './plan.ts';
 
 /** How a hint names the place of the copy's pins. The usual setting for pins would be that of the source. */
 const PINS_OF_COPY = 'the retention of the copy';
