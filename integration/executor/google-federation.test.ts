@@ -15,8 +15,10 @@ const google = shared(() =>
       const isStore = request.url?.startsWith('/storage/') === true;
       const expireTime = new Date(Date.now() + 3_600_000).toISOString();
       const token = { access_token: 'issued', accessToken: 'issued', expires_in: 3_600, expireTime };
-      const status = isStore && request.headers.authorization !== 'Bearer issued' ? 401 : 200;
-      response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(isStore ? {} : token));
+      const isList = request.url?.includes('/o?') === true;
+      const ofStore = request.headers.authorization !== 'Bearer issued' ? 401 : isList ? 200 : 404;
+      const body = isStore ? { kind: 'storage#objects' } : token;
+      response.writeHead(isStore ? ofStore : 200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
     },
     { tls: true, names: HOSTS },
   ),

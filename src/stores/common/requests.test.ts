@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { contextFor } from '../testing/context.ts';
 import type { Dialect } from './failure.ts';
@@ -39,4 +40,20 @@ test('a request that ignores its signal is not waited for after an abort', async
   const pending = requests.run({ signal: controller.signal }, () => new Promise<never>(() => undefined));
   controller.abort(new Error('interrupted by the test'));
   await expect(pending).rejects.toThrow('interrupted by the test');
+});
+
+test('an object without a size is not requested again for ever', async () => {
+  const openAt = () => Promise.resolve(Readable.from([Buffer.from('{}')]));
+  const chunks = requests.resume(await openAt(), { ...purpose, bytes: NaN, openAt });
+  await expect(Array.fromAsync(chunks)).rejects.toMatchObject({ code: 'store-failed' });
+});
+
+test('closing ends the retries of a request that nobody waits for', async () => {
+  const transport = contextFor().transport;
+  const own = new Requests({ uri: 'x://bucket', location: 'x://bucket at http://x', dialect, transport });
+  let sent = 0;
+  const pending = own.run(purpose, () => refuse((sent += 1) && 503));
+  own.close();
+  await expect(pending).rejects.toThrow('the connection was closed');
+  expect(sent).toBe(1);
 });

@@ -44,6 +44,7 @@ export class Requests {
   readonly #uri: string;
   readonly #dialect: Dialect;
   readonly #transport: StoreTransport;
+  readonly #closed = new AbortController();
 
   constructor({ uri, location, dialect, transport }: Bucket) {
     this.location = location;
@@ -59,7 +60,7 @@ export class Requests {
 
   /** The response to a request. `send` sends it once, and gets the number of the attempt, from 1. */
   async run<T>(purpose: RequestPurpose, send: (attempt: number) => Promise<T>): Promise<T> {
-    const { signal } = purpose;
+    const signal = AbortSignal.any([purpose.signal, this.#closed.signal]);
     try {
       // The SDKs follow the signal only once they have credentials, and fetching those may take long.
       const attempt = (number: number): Promise<T> => untilAborted(() => send(number), signal);
@@ -100,7 +101,8 @@ export class Requests {
   }
 
   async *#readToEnd(first: AsyncIterable<Buffer>, reading: ResumableRead): AsyncGenerator<Buffer, void, undefined> {
-    const { bytes, openAt, signal } = reading;
+    const { bytes, openAt } = reading;
+    const signal = AbortSignal.any([reading.signal, this.#closed.signal]);
     let offset = 0;
     let body: AsyncIterable<Buffer> | undefined = first;
     for (let fruitless = 0; ; fruitless += 1) {
@@ -118,14 +120,17 @@ export class Requests {
         if (!isRetryable(error, this.#dialect)) throw this.#explain(error, reading);
         broken = error;
       }
-      if (offset > bytes || fruitless + 1 >= ATTEMPTS) throw this.#explain(broken, reading);
+      // Also true if the store has named no size, so that no length is the right one.
+      const isBeyondEnd = !(offset <= bytes);
+      if (isBeyondEnd || fruitless + 1 >= ATTEMPTS) throw this.#explain(broken, reading);
       body = undefined;
       await sleep(this.#transport.retryDelay * 2 ** fruitless, signal);
     }
   }
 
-  /** Closes all connections. */
+  /** Closes all connections, and ends the requests that are still being tried: they would open new ones. */
   close(): void {
+    this.#closed.abort(new Failure('store-failed', `${this.location}: the connection was closed before the response`));
     this.#transport.close();
   }
 
