@@ -36,7 +36,7 @@ test.concurrent.each(PRODUCTS)(
 
     const refused = await recover(site, 'auth/approle/role/shop --yes');
     expect(refused).toEqual(
-      ended(2, /policy base of the role shop is gone[^]*keep-out .* no longer denied[^]*--allow-lost-restr/),
+      ended(2, /policy base of the role shop is gone[^]*keep-out .* no longer hold[^]*--allow-lost-restr/),
     );
     expect(refused.output).not.toContain('never-written');
     const [base = '', keepOut = ''] = refused.output.match(/backup-executor recover sys\/policies\/.*/g) ?? [];

@@ -41,7 +41,7 @@ const dependentsSchema = z
     /** With policies: the paths of the auth methods by their accessors. */
     accessors: z.record(z.string(), z.string()),
     /** The policies that have the accessor of the auth method, or the path of an issuer. */
-    policies: z.array(z.object({ name: z.string(), word: z.string(), denies: z.boolean() })).readonly(),
+    policies: z.array(z.object({ name: z.string(), word: z.string(), restricts: z.boolean() })).readonly(),
     /**
      * The accessor of an auth method. `aliases`, `unreadAliases`, `enforcements` and `hasConfig` are about that method
      * too.
@@ -53,8 +53,10 @@ const dependentsSchema = z
     /** The names of the login enforcements that demand MFA of it. */
     enforcements: z.array(z.string()).readonly(),
     hasConfig: z.boolean(),
-    /** With roles: the policies of the namespace that have not expired, each with whether it denies something. */
-    grantable: z.array(z.object({ name: z.string(), denies: z.boolean() })).readonly(),
+    /** With roles: the policies that they name and that have not expired, each with how it restricts them. */
+    grantable: z
+      .array(z.object({ name: z.string(), restriction: z.enum(['limits', 'overrides']).optional() }))
+      .readonly(),
   })
   .partial();
 

@@ -1,5 +1,7 @@
 /** The differences in who may do what, each with its cause if that is a known one. */
 import type { AnswerDifference } from '../api/upgrade-rehearsal.ts';
+import { patternOfSample } from '../policies/path-patterns.ts';
+import { isDefaultPolicy, policiesAmong } from '../policies/policy-rules.ts';
 import {
   type AccessAnswer,
   type AccessQuestion,
@@ -12,8 +14,6 @@ import { OF_FOLDERS } from './ask-access.ts';
 import { labelsAmong, type TokenRecipe } from './callers.ts';
 import { hasField } from './endpoints.ts';
 import type { FirstInterview, SecondInterview } from './interview.ts';
-import { patternOfSample } from './path-patterns.ts';
-import { isDefaultPolicy, policiesAmong } from './policy-rules.ts';
 import type { RealEffect } from './real-effects.ts';
 import { AS_LIST } from './trial-questions.ts';
 

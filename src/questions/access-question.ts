@@ -1,5 +1,5 @@
+import type { PolicyRule } from '../policies/policy-rules.ts';
 import type { Caller, TokenRecipe } from './callers.ts';
-import type { PolicyRule } from './policy-rules.ts';
 
 /** Who may do what? It is asked with one token, whose answer holds for all in `who`. */
 export interface AccessQuestion {

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
+import { rulesOfPolicy } from '../policies/policy-rules.ts';
 import { type Caller, callerOf, findCallers } from './callers.ts';
 import { findAnswerDifferences } from './differences.ts';
 import { activeEntitiesAmong, fillTemplate } from './entities.ts';
 import type { FirstInterview } from './interview.ts';
 import { findMeetings } from './meetings.ts';
 import { choosePathQuestions } from './path-questions.ts';
-import { rulesOfPolicy } from './policy-rules.ts';
 import type { StoredItem } from './stored-items.ts';
 import { accountForRules } from './unasked-rules.ts';
 

@@ -1,7 +1,7 @@
 /** Who can call a server, and with which policies. */
+import { coversPath, widestPatternOf } from '../policies/path-patterns.ts';
+import type { RulesByPolicy } from '../policies/policy-rules.ts';
 import type { ActiveEntity } from './entities.ts';
-import { coversPath, widestPatternOf } from './path-patterns.ts';
-import type { RulesByPolicy } from './policy-rules.ts';
 import { isOfTokenStore, type LoginRole, loginRolesAmong, loginsOf } from './roles.ts';
 import type { StoredItem } from './stored-items.ts';
 

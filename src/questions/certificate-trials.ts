@@ -1,11 +1,11 @@
 /** The trials of an SSH or PKI role: for which names does it sign? */
 import { isRecord } from '../base/json.ts';
+import type { RulesByPolicy } from '../policies/policy-rules.ts';
 import type { TrialQuestion } from './access-question.ts';
 import { stringsIn } from './ask.ts';
 import { type Caller, callerOf, holdersOf, policiesGranting } from './callers.ts';
 import { typeOfMount } from './endpoints.ts';
 import { type ActiveEntity, fillTemplate, isTemplate } from './entities.ts';
-import type { RulesByPolicy } from './policy-rules.ts';
 import { labelOfItem, type StoredItem } from './stored-items.ts';
 
 type Requests = TrialQuestion['requests'];

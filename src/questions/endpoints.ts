@@ -2,10 +2,10 @@
 import * as z from 'zod';
 import { unlessInterrupted } from '../base/failure.ts';
 import { isRefusedFor } from '../openbao/refusal.ts';
+import { samplePathsOf } from '../policies/path-patterns.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
 import { askSandbox } from './ask.ts';
-import { samplePathsOf } from './path-patterns.ts';
 
 /** One path of a mount. */
 export interface MountEndpoint {

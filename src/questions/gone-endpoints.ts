@@ -1,11 +1,11 @@
 /** The rules that allow a request to an endpoint that the new server lacks. `sys/capabilities` still says yes there. */
 import type { AnswerDifference } from '../api/upgrade-rehearsal.ts';
 import { firstNames } from '../base/first-names.ts';
+import { fixedPartOf, patternsMeet, widestPatternOf } from '../policies/path-patterns.ts';
+import { isDefaultPolicy, policiesAmong, type PolicyRule } from '../policies/policy-rules.ts';
 import { holdersOf, labelsAmong } from './callers.ts';
 import { type EndpointsByType, type MountEndpoint, typeOfMount } from './endpoints.ts';
 import type { FirstInterview } from './interview.ts';
-import { fixedPartOf, patternsMeet, widestPatternOf } from './path-patterns.ts';
-import { isDefaultPolicy, policiesAmong, type PolicyRule } from './policy-rules.ts';
 
 const MAX_NAMED_ENDPOINTS = 3;
 

@@ -1,5 +1,6 @@
 /** Puts the same questions to the old and the new server. They are made from what the old one has read. */
 import { forEachConcurrently } from '../base/concurrently.ts';
+import { type RulesByPolicy, rulesOfPolicy } from '../policies/policy-rules.ts';
 import type { SandboxLogin } from '../sandbox/login.ts';
 import {
   type AccessAnswer,
@@ -17,7 +18,6 @@ import { activeEntitiesAmong } from './entities.ts';
 import { findGoneSettings, givesPolicies, readStoredSettings, type StoredSettings } from './gone-settings.ts';
 import { findMeetings } from './meetings.ts';
 import { choosePathQuestions } from './path-questions.ts';
-import { type RulesByPolicy, rulesOfPolicy } from './policy-rules.ts';
 import { type RealEffect, RealEffects } from './real-effects.ts';
 import { hasItemFolders, type ItemToRead, listStoredItems, readStoredItems, type StoredItem } from './stored-items.ts';
 import { chooseTrialQuestions } from './trial-questions.ts';

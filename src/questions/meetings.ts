@@ -3,10 +3,10 @@
  * group or a user of its mount. They matter where their rules meet, or a template gets an entity. Tokens that agree in
  * that share a caller.
  */
+import { patternsMeet, widestPatternOf } from '../policies/path-patterns.ts';
+import { isDefaultPolicy, type RulesByPolicy } from '../policies/policy-rules.ts';
 import { type Caller, callerOf } from './callers.ts';
 import { type ActiveEntity, fillTemplate, isTemplate } from './entities.ts';
-import { patternsMeet, widestPatternOf } from './path-patterns.ts';
-import { isDefaultPolicy, type RulesByPolicy } from './policy-rules.ts';
 
 /** The most such callers. Each costs an evaluation of all its rules. */
 const MAX_MEETINGS = 10_000;

@@ -2,11 +2,11 @@
  * Finds the paths whose names a server lowercases before it looks for a rule, as OpenBao 2.7 does with those of roles.
  * `sys/capabilities` does not do that, so it has to be asked for the lowercase path.
  */
+import { ANY_SEGMENT, segmentsWithin } from '../policies/path-patterns.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import type { SandboxLogin } from '../sandbox/login.ts';
 import { WITHOUT_MOUNT } from './access-question.ts';
 import { isDeniedTo } from './ask.ts';
-import { ANY_SEGMENT, segmentsWithin } from './path-patterns.ts';
 
 /** The types of mounts whose names are the user's data, in which case always matters. */
 const CASE_SENSITIVE = /^(ns_)?(kv|generic|cubbyhole)$/;

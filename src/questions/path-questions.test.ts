@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
+import { coversPath, fixedPartOf, sharedPathOf } from '../policies/path-patterns.ts';
+import { rulesOfPolicy } from '../policies/policy-rules.ts';
 import { type Caller, labelsAmong } from './callers.ts';
-import { coversPath, fixedPartOf, sharedPathOf } from './path-patterns.ts';
 import { choosePathQuestions } from './path-questions.ts';
-import { rulesOfPolicy } from './policy-rules.ts';
 
 const TEAM = 'kv/{{identity.entity.metadata.team}}/*';
 

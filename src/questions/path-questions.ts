@@ -3,11 +3,11 @@
  * the kinds of characters in their templates. So all callers that agree in these share one question.
  */
 import { firstNames } from '../base/first-names.ts';
+import { coversPath, fixedPartOf, samplePathsOf, sharedPathOf } from '../policies/path-patterns.ts';
+import { policiesAmong, type PolicyRule, type RulesByPolicy } from '../policies/policy-rules.ts';
 import type { PathQuestion } from './access-question.ts';
 import type { Caller } from './callers.ts';
 import { fillTemplate, isTemplate } from './entities.ts';
-import { coversPath, fixedPartOf, samplePathsOf, sharedPathOf } from './path-patterns.ts';
-import { policiesAmong, type PolicyRule, type RulesByPolicy } from './policy-rules.ts';
 
 /** A rule as it applies to one caller. */
 interface FilledRule {

@@ -5,12 +5,6 @@
 import { asFailure, Failure } from '../base/failure.ts';
 import { isRecord } from '../base/json.ts';
 import { isRefusedFor } from '../openbao/refusal.ts';
-import type { MountInSandbox } from '../sandbox/engines.ts';
-import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
-import type { PathQuestion, TrialQuestion } from './access-question.ts';
-import { stringsIn } from './ask.ts';
-import { OF_FOLDERS } from './ask-access.ts';
-import { type MountEndpoint, readEndpoints, typeOfMount } from './endpoints.ts';
 import {
   ANY_SEGMENT,
   patternOfSample,
@@ -18,7 +12,13 @@ import {
   segmentsWithin,
   standsFor,
   widestPatternOf,
-} from './path-patterns.ts';
+} from '../policies/path-patterns.ts';
+import type { MountInSandbox } from '../sandbox/engines.ts';
+import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
+import type { PathQuestion, TrialQuestion } from './access-question.ts';
+import { stringsIn } from './ask.ts';
+import { OF_FOLDERS } from './ask-access.ts';
+import { type MountEndpoint, readEndpoints, typeOfMount } from './endpoints.ts';
 import { AS_LIST } from './trial-questions.ts';
 
 /** What real requests make of the changes in one answer. */

@@ -1,8 +1,8 @@
 /** The questions that `sys/capabilities` does not answer: rules for parameters, and the names in certificates. */
+import type { PolicyRule, RulesByPolicy } from '../policies/policy-rules.ts';
 import { type CoveringRule, type PathQuestion, type TrialQuestion, WITHOUT_MOUNT } from './access-question.ts';
 import { type Caller, holdersOf } from './callers.ts';
 import { certificateQuestions } from './certificate-trials.ts';
-import type { PolicyRule, RulesByPolicy } from './policy-rules.ts';
 import type { StoredItem } from './stored-items.ts';
 
 /** The most trials in one rehearsal. A trial costs a policy, a token, and for PKI a new key. */

@@ -3,10 +3,10 @@
  * the questions, so a gap in choosing those shows by itself.
  */
 import { firstNames } from '../base/first-names.ts';
+import { policiesAmong, type PolicyRule } from '../policies/policy-rules.ts';
 import { allowedIn } from './access-question.ts';
 import { isTemplate } from './entities.ts';
 import type { FirstInterview } from './interview.ts';
-import { policiesAmong, type PolicyRule } from './policy-rules.ts';
 
 const MAX_NAMED_POLICIES = 5;
 /** Matches a template with a value that each login sets anew, from a claim of its token. */

@@ -26,6 +26,8 @@ const configSchema = z.looseObject({
   passthrough_request_headers: namesSchema,
   allowed_response_headers: namesSchema,
   allowed_managed_keys: namesSchema,
+  /** Of auth methods, from late patches of 2.6 on. */
+  case_sensitive_alias: z.boolean().optional(),
   token_type: z.union([z.int().transform((number) => TOKEN_TYPES[number]), z.string()]).optional(),
   user_lockout_config: z
     .object({
@@ -60,8 +62,6 @@ const mountSchema = z.object({
   seal_wrap: z.boolean().default(false),
   external_entropy_access: z.boolean().default(false),
   plugin_version: z.string().default(''),
-  /** Of auth methods, from late patches of 2.6 on. */
-  case_sensitive_alias: z.boolean().optional(),
   options: z.record(z.string(), z.string()).nullable().default(null),
   config: configSchema.prefault({}),
 });
@@ -106,7 +106,6 @@ export function asMount(stored: StoredMount, table: Table): Mount {
     seal_wrap,
     plugin_version,
     external_entropy_access: stored.external_entropy_access,
-    ...(stored.case_sensitive_alias === true && { case_sensitive_alias: true }),
     config: table === 'auth' ? { ...config, token_type } : config,
   };
 }

@@ -7,10 +7,10 @@ import { fitOf } from '../../archive/fit.ts';
 import { baoVariable } from '../../base/environment.ts';
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
+import { type Block, joinItems, parseConfiguration } from '../../base/hcl.ts';
 import { readDocument, readRepeatably } from '../../base/named-file.ts';
 import { flag, type Words, words } from '../../base/words.ts';
 import { requireShallowYaml } from '../../base/yaml-depth.ts';
-import { type Block, joinItems, parseConfiguration } from '../../sandbox/hcl.ts';
 import { type Seal, sealIn, sealsIn } from '../../sandbox/seal-configuration.ts';
 
 const FLAG = flag('seal-file');

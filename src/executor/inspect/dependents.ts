@@ -1,14 +1,16 @@
 /** Finds what hangs on the IDs of a mount in a backup. The API cannot give a new mount or issuer those IDs. */
 import * as z from 'zod';
-import { type Dependents, type IdentityAlias } from '../../api/recovered-items.ts';
+import { type Dependents, type IdentityAlias, type RecoveredItems } from '../../api/recovered-items.ts';
 import { type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { unlessInterrupted } from '../../base/failure.ts';
+import { namesWord } from '../../policies/policy-text.ts';
+import { Policies, type PolicyRestriction, restrictionIn } from '../../policies/restrictions.ts';
 import { stringsSchema } from '../../recovery/common/fields.ts';
 import { keysIn } from '../../recovery/common/paths.ts';
+import { policiesOfRole } from '../../recovery/kinds/auth/role-policies.ts';
 import { type ItemSource } from '../../recovery/kinds/kind.ts';
 import { issuerReferences } from '../../recovery/kinds/pki/addresses.ts';
-import { deniesSomething, namesWord } from '../../recovery/kinds/policy-text.ts';
 import { ifMissing } from '../../recovery/kinds/requests.ts';
 import { type MountInBackup } from './items.ts';
 
@@ -31,6 +33,7 @@ const enforcementSchema = z.object({
   identity_group_ids: stringsSchema,
 });
 
+type Items = RecoveredItems['items'];
 type Owner = z.output<typeof ownerSchema>;
 type Enforcement = z.output<typeof enforcementSchema> & { readonly name: string };
 
@@ -38,19 +41,24 @@ type Enforcement = z.output<typeof enforcementSchema> & { readonly name: string 
 interface Identities {
   readonly read: (path: string, method?: 'LIST') => Promise<Values | undefined>;
   readonly groups: Map<string, Promise<Owner | undefined>>;
-  readonly denying: ReadonlySet<string>;
+  readonly policies: Policies;
   readonly enforcements: readonly Enforcement[];
 }
 
 /**
  * Finds what depends on the IDs of a mount.
+ * @param items those that are recovered
  * @returns undefined if the mount has no such IDs, or they cannot be read. A plan then says that it does not know.
  */
-export function findDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
-  return readDependents(source, mount).catch(unlessInterrupted);
+export function findDependents(
+  source: ItemSource,
+  mount: MountInBackup,
+  items: Items,
+): Promise<Dependents | undefined> {
+  return readDependents(source, mount, items).catch(unlessInterrupted);
 }
 
-async function readDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
+async function readDependents(source: ItemSource, mount: MountInBackup, items: Items): Promise<Dependents | undefined> {
   const { backup, namespace } = source;
   if (mount.type === 'system') {
     const methods = await backup.mounts(namespace, 'auth');
@@ -63,7 +71,7 @@ async function readDependents(source: ItemSource, mount: MountInBackup): Promise
     };
   }
   return mount.table === 'auth' && backup.readApi
-    ? ofAuthMethod(source, String(mount.entry['accessor']), backup.readApi)
+    ? ofAuthMethod(source, String(mount.entry['accessor']), backup.readApi, items)
     : undefined;
 }
 
@@ -72,7 +80,9 @@ function policiesNaming(
   words: readonly string[],
 ): Dependents['policies'] {
   return policies.flatMap(([name, text]) =>
-    words.filter((word) => namesWord(text, word)).map((word) => ({ name, word, denies: deniesSomething(text) })),
+    words
+      .filter((word) => namesWord(text, word))
+      .map((word) => ({ name, word, restricts: restrictionIn(text, word) !== undefined })),
   );
 }
 
@@ -80,31 +90,41 @@ async function ofAuthMethod(
   source: ItemSource,
   accessor: string,
   readApi: NonNullable<OpenedBackup['readApi']>,
+  roles: Items,
 ): Promise<Dependents> {
   const { backup, namespace, mount } = source;
   const read: Identities['read'] = (path, method) => readApi(`${namespace}identity/${path}`, method);
-  const policies = [...(await backup.policies(namespace, 'acl'))];
-  const denying = new Set(policies.filter(([, text]) => deniesSomething(text)).map(([name]) => name));
-  const identities = { read, denying, groups: new Map(), enforcements: await readEnforcements(read) };
+  const texts = [...(await backup.policies(namespace, 'acl'))];
+  const policies = new Policies(texts);
+  const identities = { read, policies, groups: new Map(), enforcements: await readEnforcements(read) };
   const all = [...(await aliasesOf(read, 'group', accessor)), ...(await aliasesOf(read, 'entity', accessor))];
   const aliases: IdentityAlias[] = [];
   await forEachConcurrently(all.slice(0, MAX_ALIASES), async (alias) => {
     aliases.push({ ...alias, ...(await describeOwner(identities, alias)) });
   });
+  const names = new Set(texts.map(([name]) => name));
   return {
     accessor,
     grantable: await unexpired(
       source,
-      policies.map(([name]) => ({ name, denies: denying.has(name) })),
+      policiesOfRoles(policies, roles).filter(({ name }) => names.has(name)),
     ),
     aliases: aliases.toSorted((one, other) => one.ownerName.localeCompare(other.ownerName)),
     unreadAliases: all.length - aliases.length,
-    policies: policiesNaming(policies, [accessor]),
+    policies: policiesNaming(texts, [accessor]),
     enforcements: identities.enforcements
       .filter((each) => each.auth_method_accessors.includes(accessor))
       .map(({ name }) => name),
     hasConfig: (await readApi(`${namespace}${mount}config`).catch(ifMissing)) !== undefined,
   };
+}
+
+/** The policies that some roles name, each with how it restricts any of them. */
+function policiesOfRoles(policies: Policies, roles: Items): NonNullable<Dependents['grantable']> {
+  const found = new Map<string, PolicyRestriction | undefined>();
+  for (const heldWith of roles.map(({ content }) => policiesOfRole(content)))
+    for (const name of heldWith) found.set(name, found.get(name) ?? policies.restrictionBy(name, { heldWith }));
+  return [...found].map(([name, restriction]) => ({ name, restriction }));
 }
 
 async function unexpired<T extends { name: string }>({ backup, namespace }: ItemSource, policies: T[]): Promise<T[]> {
@@ -141,15 +161,14 @@ async function describeOwner(
   if (owner === undefined) return { ownerName: ownerId };
   const groups = await groupsOf(identities, owner);
   const ids = new Set([ownerId, ...groups.keys()]);
-  const denying = [owner, ...groups.values()]
-    .flatMap(({ policies }) => policies)
-    .find((name) => identities.denying.has(name));
+  const heldWith = [owner, ...groups.values()].flatMap(({ policies }) => policies);
+  const restricting = heldWith.find((name) => identities.policies.restrictionBy(name, { heldWith }) !== undefined);
   const enforcement = identities.enforcements.find((each) =>
     [...each.identity_entity_ids, ...each.identity_group_ids].some((id) => ids.has(id)),
   );
   const restriction = [
     owner.disabled && 'is disabled',
-    denying !== undefined && `has the policy ${denying}, which denies something`,
+    restricting !== undefined && `has the policy ${restricting}, which restricts access`,
     enforcement !== undefined && `needs MFA by the login enforcement ${enforcement.name}`,
   ].find((each) => each !== false);
   return { ownerName: owner.name, restriction };

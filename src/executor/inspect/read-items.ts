@@ -65,7 +65,11 @@ export async function readItems(
     others: listed.length - wanted.length - settings.length,
     engineSettings: (await readContents(source, settings)).items,
     within,
-    contents: { items, unreadable: [...unreadable, ...passedOver], dependents: await findDependents(source, mount) },
+    contents: {
+      items,
+      unreadable: [...unreadable, ...passedOver],
+      dependents: await findDependents(source, mount, items),
+    },
     forSandbox: wanted.filter(needsSandbox),
   };
 }

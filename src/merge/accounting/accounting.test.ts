@@ -144,6 +144,21 @@ describe('what named a returning ID', () => {
     expect((await account(backup, live, { only: ['auth/people', 'sys/policies/acl/deny'] })).references).toEqual([]);
   });
 
+  test.each([
+    ['approval', 'path "kv/pay" { capabilities = ["read"], control_group = { ttl = "1h" } }', 'approval', true],
+    ['broken', 'path "kv/pay" {', 'broken', true],
+    ['narrow', 'path "kv/pay" { capabilities = ["list"] }', 'narrow,read', true],
+    ['narrow', 'path "kv/pay" { capabilities = ["list"] }', 'narrow', false],
+  ])('is the lost policy %s, %s, of a user with %s: %s', async (name, text, held, restricts) => {
+    const { root, folder, backup, live, liveRoot } = scene();
+    root.policy(name, text);
+    for (const each of [root, liveRoot]) each.policy('read', 'path "kv/*" { capabilities = ["read"] }');
+    backup.put(`${folder}user/anna`, JSON.stringify({ token_policies: held.split(',') }));
+    expect((await account(backup, live)).references).toEqual(
+      restricts ? [reference(`sys/policies/acl/${name}`, true, true)] : [],
+    );
+  });
+
   test.each<[string, TestIdentities]>([
     ['identity/group/name/denied', { Entity: entity() }],
     ['sys/policies/acl/deny', { Entity: entity(), Group: { [G]: [...denying, member(E)] } }],

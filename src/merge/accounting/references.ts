@@ -16,7 +16,7 @@ import { findLostPoliciesOfRoles } from './role-policies.ts';
 
 /**
  * The lost references of a plan.
- * @param backup reads its bytes again, which is needed only if a policy that denies is gone
+ * @param backup reads its bytes again, which is needed only if a policy is gone
  * @throws {UnknownLayout}
  */
 export async function findLostReferences(
@@ -32,8 +32,8 @@ export async function findLostReferences(
   const after = objectsOf(merged, hasIdentities);
   const restrictions = new Restrictions(before);
   const twinOf = twinsIn(after);
-  const lostPolicies = restrictions.denyingPolicies.filter((each) => !twinOf(each));
-  const ofRoles = await findLostPoliciesOfRoles(plan, lostPolicies, backup);
+  const lostPolicies = restrictions.policies.filter((each) => !twinOf(each));
+  const ofRoles = await findLostPoliciesOfRoles(plan, restrictions, lostPolicies, backup);
   const found = before.flatMap((object) => {
     const twin = twinOf(object);
     const named = returning.namedIn(object.message).filter(([id]) => !object.id.includes(id));

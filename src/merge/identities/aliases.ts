@@ -7,12 +7,6 @@ import type { StrayEntities } from './strays.ts';
 
 const { id: ID, owner: OWNER, accessor: ACCESSOR, name: NAME } = IDENTITY_FIELDS.alias;
 
-/**
- * The auth method and the name of an alias as one text. The name is in lower case, since servers compare names without
- * their case.
- */
-const loginOf = (alias: Buffer): string => `${textField(alias, ACCESSOR)}/${textField(alias, NAME).toLowerCase()}`;
-
 /** The live aliases of all entities, or of all groups, in a namespace. */
 export class LiveAliases {
   readonly #draft: Draft;
@@ -31,8 +25,8 @@ export class LiveAliases {
     this.#of = of;
     this.#ids = new Set(live.map((alias) => textField(alias, ID)));
     this.#slots = new Set(live.map((alias) => this.#slotOf(alias)));
-    this.#byLogin = new Map(live.map((alias) => [loginOf(alias), alias]));
     this.#methods = new Map(namespace.mounts.map((mount) => [mount.row.accessor, mount]));
+    this.#byLogin = new Map(live.map((alias) => [this.#loginOf(alias), alias]));
   }
 
   /** Whether an alias of the backup is of an auth method that is left out. */
@@ -62,7 +56,7 @@ export class LiveAliases {
       owner,
       login: this.#describe(alias),
     } as const;
-    const other = this.#byLogin.get(loginOf(alias));
+    const other = this.#byLogin.get(this.#loginOf(alias));
     const ownerId = other ? textField(other, OWNER) : '';
     const stray = other && strays?.remove(ownerId);
     const replaces = stray && { path: identityPathOf(namespace, 'entity', stray), id: ownerId };
@@ -71,6 +65,16 @@ export class LiveAliases {
     const taken = { of, ownerId, accessor: textField(other, ACCESSOR) };
     const by = { kind: 'alias', namespace, name: textField(other, ID), alias: taken } as const;
     this.#draft.obstacles.push({ path: owner, reason: 'Taken', by });
+  }
+
+  /** The auth method and the name of an alias as one text, which compares as that method will after the restore. */
+  #loginOf(alias: Buffer): string {
+    const accessor = textField(alias, ACCESSOR);
+    const name = textField(alias, NAME);
+    const { sides, rows } = this.#draft;
+    const old = this.#methods.get(accessor);
+    const method = old && !rows.includes(old) ? (sides.live.mounts.get(old.row.uuid) ?? old) : old;
+    return `${accessor}/${method?.row.config.case_sensitive_alias === true ? name : name.toLowerCase()}`;
   }
 
   #pathOf(alias: Buffer): string {

@@ -80,6 +80,19 @@ test('a name or an alias that is taken stops the merge, whatever its case', asyn
   expect([without.items, without.obstacles]).toEqual([[], []]);
 });
 
+test('aliases that differ in case are two logins, where their auth method says so', async () => {
+  const own = clusterToMerge();
+  own.mount('auth', 'jwt/', 'jwt', { accessor: 'accessor', config: { case_sensitive_alias: true } });
+  const other = { b: [entityName('entity_0123abcd.root'), alias('y', 'b', 'bob')] };
+  const backup = withIdentities(own.storage, { Entity: { a: [entityName('boss'), alias('x', 'a', 'Bob')] } });
+  const { obstacles, items } = await mergeOf(backup, withIdentities(own.storage, { Entity: other }));
+  expect(obstacles).toEqual([]);
+  expect(items.map(({ kind, replaces }) => [kind, replaces])).toEqual([
+    ['alias', undefined],
+    ['entity', undefined],
+  ]);
+});
+
 describe('an entity that a login has made', () => {
   const STRAY = '11111111-0000-0000-0000-000000000000';
   const backup = stored({ Entity: { a: [entityName('app'), alias('x', 'a', 'app')] } });

@@ -2,12 +2,13 @@ import { structuredPatch } from 'diff';
 import * as z from 'zod';
 import { policySettingsIn, policySettingsSchema } from '../../api/policy-settings.ts';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
+import { namesWord } from '../../policies/policy-text.ts';
+import { restrictionIn } from '../../policies/restrictions.ts';
 import type { Caution, Defect } from '../common/cautions.ts';
 import { printableName } from '../common/names.ts';
 import { allMounts, liveEngines } from '../live/mounts.ts';
 import type { Item, ItemComparison, ItemKind, ItemSource, ItemTarget } from './kind.ts';
 import { oncePer } from './once-per.ts';
-import { deniesSomething, namesWord } from './policy-text.ts';
 import { ifMissing, requestLive } from './requests.ts';
 
 const policySchema = z.object({ policy: z.string(), ...policySettingsSchema.shape });
@@ -90,7 +91,7 @@ function describeDifference(live: string, backup: string): string[] {
 /** A template with the accessor of an auth method that the server no longer has. Such a rule does nothing. */
 interface DeadTemplate {
   readonly text: string;
-  readonly denies: boolean;
+  readonly restricts: boolean;
   /** False if the token cannot see whether the server has it. */
   readonly isKnown: boolean;
   /** The accessor of the auth method that has the same path now. */
@@ -110,13 +111,13 @@ async function findDeadTemplates(target: ItemTarget, items: readonly Item<Policy
     const isKnown = all !== undefined || successor !== undefined;
     const which = isKnown ? 'which is gone, so they do nothing' : 'which may be gone: your token may not read sys/auth';
     const text = printableName(`policy ${name}: its templates have the accessor ${accessor} of ${path}, ${which}`);
-    return { text, successor, isKnown, denies: deniesSomething(content.policy) };
+    return { text, successor, isKnown, restricts: restrictionIn(content.policy, accessor) !== undefined };
   });
 }
 
 async function cautionsOf(target: ItemTarget, items: readonly Item<Policy>[]): Promise<Caution[]> {
   const dead = await findDeadTemplates(target, items);
-  return dead.map(({ text, denies, isKnown }) => ({ text, endsRestriction: denies && isKnown }));
+  return dead.map(({ text, restricts, isKnown }) => ({ text, endsRestriction: restricts && isKnown }));
 }
 
 async function defectsOf(target: ItemTarget, items: readonly Item<Policy>[]): Promise<Defect[]> {

@@ -24,6 +24,17 @@ const DEFAULTS: Readonly<Record<string, readonly unknown[]>> = {
   token_type: ['default', 'default-service'],
   listing_visibility: ['hidden'],
 };
+/** The settings that are known not to decide who gets in, or what a token may do. */
+const HARMLESS = [
+  ...FIXED,
+  'audit_non_hmac_request_keys',
+  'audit_non_hmac_response_keys',
+  'listing_visibility',
+  'passthrough_request_headers',
+  'allowed_response_headers',
+  'allowed_managed_keys',
+  'token_type',
+];
 const LOCKOUT = /^user_(lockout_\w+)$/;
 /** A server's own TTLs, unless its configuration has others. */
 const SYSTEM_TTL_SECONDS = 768 * 3_600;
@@ -157,7 +168,10 @@ export function describeTuningPlan(plan: TuningPlan | undefined): string[] {
   return [`  the tuning of ${namespace}${mount} differs, to be written:`, ...lines];
 }
 
-/** What stays different. Longer lives of tokens and certificates, or a milder lockout, end a restriction. */
+/**
+ * What stays different. Longer lives of tokens and certificates end a restriction, and so do a milder lockout and any
+ * setting that is not known to be harmless.
+ */
 export function cautionsOfTuning(plan: TuningPlan | undefined): Caution[] {
   const fields = [...(plan?.left ?? []), ...(plan?.forbidden ?? [])];
   if (plan === undefined || fields.length === 0) return [];
@@ -171,7 +185,8 @@ export function cautionsOfTuning(plan: TuningPlan | undefined): Caution[] {
 function isLooser({ found, wanted }: TuningPlan, field: string): boolean {
   if (TTLS.includes(field))
     return Number(found[field] ?? SYSTEM_TTL_SECONDS) > Number(wanted[field] ?? SYSTEM_TTL_SECONDS);
-  return LOCKOUT.test(field) && field in (field === 'user_lockout_disable' ? found : wanted);
+  if (LOCKOUT.test(field)) return field in (field === 'user_lockout_disable' ? found : wanted);
+  return !HARMLESS.includes(field);
 }
 
 /** The failure for a tuning that the token may not write. */

@@ -22,8 +22,8 @@ export async function withSandboxItems(
   const more = await input
     .withBackup(manifest, { ...scope, needsApi: true }, async (backup): Promise<ItemContents> => {
       const source = await itemSourceOf(backup, within.mount);
-      const dependents = contents.dependents ?? (await findDependents(source, within.mount));
-      return { ...(await readContents(source, forSandbox)), dependents };
+      const read = await readContents(source, forSandbox);
+      return { ...read, dependents: contents.dependents ?? (await findDependents(source, within.mount, read.items)) };
     })
     .catch((error: unknown): ItemContents => {
       const cause = asFailure(error);

@@ -4,13 +4,13 @@
  */
 import type { Dependents, IdentityAlias } from '../../../api/recovered-items.ts';
 import { forEachConcurrently } from '../../../base/concurrently.ts';
+import { namesWord } from '../../../policies/policy-text.ts';
 import { BAO } from '../../../printed/bao.ts';
 import type { Caution, Defect } from '../../common/cautions.ts';
 import { leadingNames, printableName } from '../../common/names.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
 import { requestServer } from '../../live/requests.ts';
 import type { ItemTarget } from '../kind.ts';
-import { namesWord } from '../policy-text.ts';
 import { mayList, readInNamespace, requestLive } from '../requests.ts';
 
 /** The live auth method, and the backup's. */
@@ -94,17 +94,17 @@ async function isLinked({ target, accessor }: Succession, { of, name, ownerId }:
 
 async function ofPolicies({ target, dependents }: Succession): Promise<Caution[]> {
   const cautions: Caution[] = [];
-  for (const { name, word, denies } of dependents.policies ?? []) {
+  for (const { name, word, restricts } of dependents.policies ?? []) {
     const live = await readInNamespace(target, `sys/policies/acl/${name}`);
     if (live !== 'unknown' && !namesWord(String(live?.['policy']), word)) continue;
     const which =
       live === 'unknown' && !(await mayList(target, 'sys/policies/acl/'))
         ? 'a policy'
         : `the policy ${printableName(name)}`;
-    const effect = denies ? 'grant and deny nothing' : 'grant nothing';
+    const effect = restricts ? 'grant and deny nothing' : 'grant nothing';
     cautions.push({
       text: `${which} has the old accessor in templates, which ${effect}. Replace it there`,
-      endsRestriction: denies,
+      endsRestriction: restricts,
     });
   }
   return cautions;

@@ -1,50 +1,58 @@
-/** A role only names its policies. If one is missing, a login works, and lacks what that grants or denies. */
+/** A role only names its policies. If one is missing, a login works, and lacks what that grants or forbids. */
 import type { Loss } from '../../../api/named-loss.ts';
+import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../../base/concurrently.ts';
+import { type PolicyRestriction, restrictionIn } from '../../../policies/restrictions.ts';
 import type { Caution, Defect } from '../../common/cautions.ts';
 import { stringsSchema } from '../../common/fields.ts';
 import { printableName } from '../../common/names.ts';
 import type { Item, ItemTarget } from '../kind.ts';
-import { deniesSomething } from '../policy-text.ts';
 import { readInNamespace } from '../requests.ts';
 
 /** A policy that roles name and that the backup has, unless the live one is known to be in order. */
 interface DoubtfulPolicy {
   readonly name: string;
   readonly roles: readonly string[];
-  /** Whether that of the backup denies something. */
-  readonly denies: boolean;
-  /** `lenient`: it no longer denies anything. `unknown`: the token may not read it. */
+  /** Whether that of the backup restricts these roles. */
+  readonly restricts: boolean;
+  /** `lenient`: it now only grants. `unknown`: the token may not read it. */
   readonly state: 'gone' | 'lenient' | 'unknown';
 }
 
-function policiesOf({ content }: Item<Values>): string[] {
-  return [content['token_policies'], content['policies']].flatMap((names) => stringsSchema.safeParse(names).data ?? []);
+/** The names of the policies that a role gives its tokens, in lower case. */
+export function policiesOfRole(role: unknown): string[] {
+  const { token_policies, policies } = valuesSchema.catch({}).parse(role);
+  const names = [token_policies, policies].flatMap((each) => stringsSchema.safeParse(each).data ?? []);
+  return [...new Set(names.map((name) => name.toLowerCase()))];
 }
 
 async function findDoubtful(target: ItemTarget, items: readonly Item<Values>[]): Promise<DoubtfulPolicy[]> {
   const named = Map.groupBy(
-    items.flatMap((item) => [...new Set(policiesOf(item))].map((policy) => ({ policy, role: item.name }))),
-    ({ policy }) => policy.toLowerCase(),
+    items.flatMap((item) => policiesOfRole(item.content).map((policy) => ({ policy, role: item.name }))),
+    ({ policy }) => policy,
   );
   const inBackup = target.found?.dependents?.grantable?.filter(({ name }) => named.has(name)) ?? [];
   const found: DoubtfulPolicy[] = [];
-  await forEachConcurrently(inBackup, async ({ name, denies }) => {
-    const state = stateOf(await readInNamespace(target, `sys/policies/acl/${name}`), denies);
-    if (state !== undefined) found.push({ name, denies, state, roles: named.get(name)?.map(({ role }) => role) ?? [] });
+  await forEachConcurrently(inBackup, async ({ name, restriction }) => {
+    const state = stateOf(await readInNamespace(target, `sys/policies/acl/${name}`), restriction);
+    const roles = named.get(name)?.map(({ role }) => role) ?? [];
+    if (state !== undefined) found.push({ name, restricts: restriction !== undefined, state, roles });
   });
   return found.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function stateOf(live: Values | undefined | 'unknown', denies: boolean): DoubtfulPolicy['state'] | undefined {
+function stateOf(
+  live: Values | undefined | 'unknown',
+  restriction: PolicyRestriction | undefined,
+): DoubtfulPolicy['state'] | undefined {
   if (live === 'unknown' || live === undefined) return live ?? 'gone';
-  return denies && !deniesSomething(String(live['policy'])) ? 'lenient' : undefined;
+  return restriction === 'limits' && restrictionIn(String(live['policy'])) === undefined ? 'lenient' : undefined;
 }
 
-function describe({ name, roles, denies, state }: DoubtfulPolicy): string {
+function describe({ name, roles, restricts, state }: DoubtfulPolicy): string {
   const ofRoles = roles.length === 1 ? `the role ${roles.join()}` : `${roles.length} roles`;
-  const effect = denies ? 'what it denied is no longer denied' : 'logins lack what it granted';
+  const effect = restricts ? 'its restrictions no longer hold' : 'logins lack what it granted';
   return printableName(
     `the policy ${name} of ${ofRoles} ${state === 'gone' ? 'is gone' : 'has changed'}, so ${effect}`,
   );
@@ -66,7 +74,7 @@ export async function cautionsOfPolicies(target: ItemTarget, items: readonly Ite
     text: `not checked whether these policies still exist, since your token may not read them: ${names}`,
   };
   return [
-    ...known.map((each) => ({ text: describe(each), endsRestriction: each.denies, losses: lossesOf(target, each) })),
+    ...known.map((each) => ({ text: describe(each), endsRestriction: each.restricts, losses: lossesOf(target, each) })),
     ...(unknown.length > 0 ? [unchecked] : []),
   ];
 }

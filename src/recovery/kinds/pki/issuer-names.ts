@@ -85,9 +85,9 @@ async function ofPolicies(target: ItemTarget, references: readonly string[]): Pr
   const words = references.map((reference) => issuerPath(target.mount, reference));
   const policies = (target.found?.dependents?.policies ?? []).filter(({ word }) => words.includes(word));
   const isShown = policies.length > 0 && (await mayList(target, 'sys/policies/acl/'));
-  return policies.map(({ name, word, denies }) => ({
+  return policies.map(({ name, word, restricts }) => ({
     text: `${isShown ? `the policy ${name}` : 'a policy'} has rules for ${word}, which will not apply to it`,
-    endsRestriction: denies,
+    endsRestriction: restricts,
   }));
 }
 

@@ -5,11 +5,6 @@ function withoutComments(text: string): string {
   return text.replace(/("(?:[^"\\]|\\.)*")|#.*|\/\/.*|\/\*[^]*?\*\//g, '$1');
 }
 
-/** Whether a policy has a rule that takes a right away, whatever other policies grant. */
-export function deniesSomething(text: string): boolean {
-  return /"deny"|denied_parameters/.test(withoutComments(text));
-}
-
 /** Whether a policy has a word, such as an accessor or `issuer/ID`, and not only a longer one that begins with it. */
 export function namesWord(text: string, word: string): boolean {
   const [, ...rests] = withoutComments(text).split(word);

@@ -1,7 +1,4 @@
-/**
- * The paths of policies, in which `+` is one segment and a last `*` is any rest. These functions only choose the paths
- * to ask for: what is allowed there is always the server's answer.
- */
+/** The paths of policies, in which `+` is one segment and a last `*` is any rest. */
 
 /** Stands where a pattern allows anything. */
 export const ANY_SEGMENT = 'x0x';
@@ -59,6 +56,18 @@ export function patternsMeet(one: string, other: string): boolean {
   if (!first.startsWith(second) && !second.startsWith(first)) return false;
   const forms = (pattern: string): string[] => (pattern.endsWith('*') ? [pattern] : [pattern, `${pattern}/`]);
   return forms(one).some((form) => forms(other).some((each) => sharedPathOf(form, each) !== undefined));
+}
+
+/** Whether a server takes the rules of `one` for a request that both patterns cover, and ignores those of `other`. */
+export function takesPrecedence(one: string, other: string): boolean {
+  const rankOf = (pattern: string): number[] => {
+    const wildcards = [...pattern.matchAll(/(?<=^|\/)\+(?=\/|$)|\*$/g)];
+    return [wildcards[0]?.index ?? Infinity, pattern.endsWith('*') ? 0 : 1, -wildcards.length, pattern.length];
+  };
+  const first = rankOf(one);
+  const second = rankOf(other);
+  const at = first.findIndex((value, index) => value !== second[index]);
+  return at < 0 ? one > other : (first[at] ?? 0) > (second[at] ?? 0);
 }
 
 /** Whether a segment of a sample path can stand for a name. */

@@ -1,11 +1,11 @@
-import { MAX_DEPTH } from '../base/named-file.ts';
 import { HclError, type Token, tokensOf } from './hcl-tokens.ts';
+import { MAX_DEPTH } from './named-file.ts';
 
 /** The attributes and blocks in a configuration, or in one of its blocks. */
 export type Block = Record<string, unknown>;
 
 /**
- * Reads a server's configuration, in HCL 1 or JSON. The result has the JSON form: `seal "static" { … }` is
+ * Reads a server's configuration or a policy, in HCL 1 or JSON. The result has the JSON form: `seal "static" { … }` is
  * `{ seal: { static: { … } } }`, and a block that is repeated is a list.
  * @throws {HclError} with the line
  */
@@ -17,18 +17,18 @@ export function parseConfiguration(text: string): Block {
   return block;
 }
 
-/** Joins the items of a block, or of several files: blocks add up, and of other values the last one counts. */
+/** Joins the items of a block, or of several files. Blocks and lists add up; of other values the last one counts. */
 export function joinItems(items: readonly (readonly [name: string, value: unknown])[]): Block {
   const joined = new Map<string, unknown>();
   for (const [name, value] of items) {
     const before = joined.get(name);
-    joined.set(name, isBlocks(before) && isBlocks(value) ? [before, value].flat() : value);
+    joined.set(name, addsUp(before) && addsUp(value) ? [before, value].flat() : value);
   }
   return Object.fromEntries(joined);
 }
 
-function isBlocks(value: unknown): boolean {
-  return [value].flat().every((each) => typeof each === 'object' && each !== null);
+function addsUp(value: unknown): boolean {
+  return typeof value === 'object' && value !== null;
 }
 
 class Tokens {

@@ -1,8 +1,7 @@
 /** The rules in the text of an ACL policy. */
+import { parseConfiguration } from '../base/hcl.ts';
+import { HclError } from '../base/hcl-tokens.ts';
 import { isRecord } from '../base/json.ts';
-import { parseConfiguration } from '../sandbox/hcl.ts';
-import { HclError } from '../sandbox/hcl-tokens.ts';
-import { stringsIn } from './ask.ts';
 
 /** One block `path` of a policy. */
 export interface PolicyRule {
@@ -27,6 +26,14 @@ export interface ParameterRule {
 const PARAMETER_LISTS = ['allowed_parameters', 'denied_parameters'] as const;
 const KNOWN_FIELDS: ReadonlySet<string> = new Set(['capabilities', 'policy', 'comment', ...PARAMETER_LISTS]);
 
+const WRITING = ['create', 'read', 'update', 'delete', 'list'];
+/** What the values of the old field `policy` stand for. */
+const OLD_POLICIES: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ['read', ['read', 'list']],
+  ['write', WRITING],
+  ['sudo', [...WRITING, 'sudo']],
+]);
+
 /** The rules of all policies, by the names of those. */
 export type RulesByPolicy = ReadonlyMap<string, readonly PolicyRule[]>;
 
@@ -41,11 +48,12 @@ export function rulesOfPolicy(
       .flatMap(([, block]) => itemsOf(block))
       .map(([path, body]) => {
         const fields = Object.fromEntries(itemsOf(body));
+        const capabilities = capabilitiesIn(fields);
         return {
           policy: namespace + name,
           pattern: namespace + path.replace(/^\//, ''),
-          isDeny: [fields.policy, ...stringsIn(fields.capabilities)].includes('deny'),
-          capabilities: stringsIn(fields.capabilities),
+          isDeny: capabilities.includes('deny'),
+          capabilities,
           otherFields: Object.keys(fields).filter((field) => !KNOWN_FIELDS.has(field)),
           parameters: PARAMETER_LISTS.flatMap((list) =>
             itemsOf(fields[list]).map(([parameter, values]) => ({ list, name: parameter, values: [values].flat() })),
@@ -66,6 +74,10 @@ export function isDefaultPolicy(policy: string): boolean {
 /** The policies of some rules, each once. */
 export function policiesAmong(rules: readonly PolicyRule[]): string[] {
   return [...new Set(rules.map(({ policy }) => policy))].sort();
+}
+
+function capabilitiesIn({ policy, capabilities }: Readonly<Record<string, unknown>>): string[] {
+  return [capabilities, OLD_POLICIES.get(policy) ?? policy].flat().filter((each) => typeof each === 'string');
 }
 
 /** The items of one block, or of a list of blocks. */
