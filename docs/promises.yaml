@@ -165,6 +165,7 @@ AUDIT-1: A restore and initFrom replace nothing while no member could lead with 
 AUDIT-2: BackupRestorable is False while no member could lead with the audit devices of the latest backup.
 AUDIT-3: With keys, the plan of a restore lists the backup's audit devices, and no credential of theirs. Without keys, it says that there are some.
 AUDIT-4: An audit log on the audit volume of a member outlives its pod.
+AUDIT-5: With keys, a restore on servers replaces nothing while their configuration contradicts an audit device of the backup, and prints a stanza with which they lead.
 READY-1: A leader that fails requests shows in Ready and in status within two minutes, with the server's error.
 READY-2: A change of audit devices that cannot work is refused before a member is replaced.
 READY-3: A hand-over that fails stops the rollout, leaves the working member running, and names the change to undo.

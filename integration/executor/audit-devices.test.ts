@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { ClusterSpec } from '../../src/api/cluster/spec.ts';
-import { auditDevicesOf } from '../../src/model/audit-devices.ts';
+import { auditDevicesOf } from '../../src/api/configured-audit.ts';
 import { auditMisfits, setUpOfSpec } from '../../src/model/audit-fit.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -79,4 +79,5 @@ test.each([
   const token = await openbao.adminToken();
   const { report } = await harness.with(openbao).run(['restore', '--test', '--wait=20s'], { token });
   expect(report?.failure?.code).toBe(reasons.length === 0 ? undefined : 'restore-unsettled');
+  if (reasons.length > 0) expect(report?.failure?.hint).toContain('cannot set up the audit devices of the backup');
 });

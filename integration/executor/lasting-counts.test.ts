@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
+import { type MountCategory, needsPlugin } from '../../src/api/mount-types.ts';
 import { ArchiveVerifier } from '../../src/archive/archive.ts';
 import { type EngineCounts, listedIds } from '../../src/archive/engine-list.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
-import { type MountCategory, needsPlugin } from '../../src/model/mount-types.ts';
 import { transitSealAt } from '../sandbox/executor-container.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { jsonOf } from '../servers/openbao-client.ts';

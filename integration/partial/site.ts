@@ -27,10 +27,17 @@ export interface Site extends AsyncDisposable {
   readonly backUp: () => Promise<string>;
 }
 
-/** Starts a machine for all tests of a file, and returns what starts a site on it. */
-export function sites(): (options: OwnServerOptions & { readonly members?: number }) => Promise<Site> {
+/**
+ * Starts a machine for all tests of a file, and returns what starts a site on it.
+ * @param more further folders that the machine sees
+ */
+export function sites(
+  more = (): string[] => [],
+): (options: OwnServerOptions & { readonly members?: number }) => Promise<Site> {
   const folder = shared(() => Folder.start());
-  const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
+  const machine = shared(() =>
+    ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address, ...more()]),
+  );
   return async ({ members = 1, ...options }) => {
     await using resources = new AsyncDisposableStack();
     const first = resources.use(await OwnServer.start(machine(), folder().address, options));

@@ -338,6 +338,8 @@ const resultSchema = z.looseObject({
    * For `read-audit-devices` and `restore --dry-run`: all audit devices of the backup. Missing if they were not read.
    */
   auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
+  /** For `read-audit-devices`: which mounts of the backup the cluster would not run, as a sentence. */
+  withoutPlugin: z.string().optional().catch(undefined),
   /** For `verify latest`: set if the location has no trace of any backup. */
   unused: z.boolean().optional().catch(undefined),
   /** For `verify --allow-none`: set if the credentials are valid, but may not look for traces of backups. */

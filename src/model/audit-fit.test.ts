@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { AuditDevice } from '../api/audit-device.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
-import { auditDevicesOf } from './audit-devices.ts';
+import { auditDevicesOf } from '../api/configured-audit.ts';
 import { auditMisfits, servedAuditDevices, setUpOfSpec } from './audit-fit.ts';
 import { describeBackupMisfits } from './describe-audit-misfit.ts';
 

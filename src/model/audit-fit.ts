@@ -5,12 +5,12 @@
  * its configuration, adds the new ones, and last removes those that are no longer configured. Devices that were enabled
  * through the API stay. If any of that fails it never becomes active, although it stays healthy.
  */
-import { posix } from 'node:path';
+import { type AuditConflict, conflictOf, isWithin, storedInPlaceOf } from '../api/audit-conflicts.ts';
 import type { AuditDevice } from '../api/audit-device.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
 import type { ServedSpec } from '../api/cluster/status.ts';
+import { auditDevicesOf } from '../api/configured-audit.ts';
 import type { Pod } from '../kube/kinds.ts';
-import { auditDevicesOf } from './audit-devices.ts';
 import { SERVER, writableMounts } from './server-pod.ts';
 
 interface Mount {
@@ -33,12 +33,7 @@ export interface AuditSetUp {
 export type AuditMisfit =
   /** A configured device is not stored yet, and its file is on no writable volume. */
   | { readonly reason: 'NewWithoutVolume'; readonly device: AuditDevice }
-  /** A stored device has the name of a configured one, or one that OpenBao takes for a part of it. */
-  | {
-      readonly reason: 'OtherSettings' | 'EnabledByApi' | 'NestedName';
-      readonly device: AuditDevice;
-      readonly configured: string;
-    }
+  | AuditConflict
   /** A stored device has to open, and cannot. */
   | { readonly reason: 'NoVolume' | 'NoSyslog'; readonly device: AuditDevice }
   | { readonly reason: 'NoVariable'; readonly device: AuditDevice; readonly variable: string };
@@ -51,7 +46,9 @@ const SYSLOG_SOCKETS = ['/dev/log', '/var/run/syslog', '/var/run/log'];
 /** All that keeps a member from leading with stored devices; empty if they fit. */
 export function auditMisfits(stored: readonly AuditDevice[], setUp: AuditSetUp): AuditMisfit[] {
   const { configured } = setUp;
-  const conflicts = configured.flatMap((device) => conflictOf(device, stored, setUp) ?? []);
+  const conflicts = configured.flatMap(
+    (device) => conflictOf(device, stored) ?? whyNotAdded(device, stored, setUp) ?? [],
+  );
   const closed = stored.flatMap((device) => whyClosed(device, setUp) ?? []);
   // OpenBao would pass over it, and the log that the spec asks for would end.
   const wanted = closed.filter(({ device }) => configured.some((one) => isSame(one, device)));
@@ -67,16 +64,9 @@ function oneToOpen(devices: readonly AuditDevice[], closed: readonly AuditMisfit
   return own.length < devices.length ? undefined : (own.find(({ reason }) => reason !== 'NoSyslog') ?? own[0]);
 }
 
-function conflictOf(wanted: AuditDevice, stored: readonly AuditDevice[], setUp: AuditSetUp): AuditMisfit | undefined {
-  const configured = wanted.path;
-  const device = stored.find(({ path }) => isWithin(path, configured) || isWithin(configured, path));
-  if (device === undefined) {
-    const lacksVolume = whyClosed(wanted, setUp)?.reason === 'NoVolume';
-    return lacksVolume ? { reason: 'NewWithoutVolume', device: wanted } : undefined;
-  }
-  if (device.path !== configured) return { reason: 'NestedName', device, configured };
-  if (device.isFromApi === true) return { reason: 'EnabledByApi', device, configured };
-  return device.digest === wanted.digest ? undefined : { reason: 'OtherSettings', device, configured };
+function whyNotAdded(device: AuditDevice, stored: readonly AuditDevice[], setUp: AuditSetUp): AuditMisfit | undefined {
+  const isNew = storedInPlaceOf(device, stored) === undefined;
+  return isNew && whyClosed(device, setUp)?.reason === 'NoVolume' ? { reason: 'NewWithoutVolume', device } : undefined;
 }
 
 /** Why a device does not open. One for a socket or HTTP connects only when it writes. */
@@ -108,11 +98,6 @@ function mountOf(mounts: readonly Mount[], file: string): Mount | undefined {
   return mounts
     .filter(({ mountPath }) => isWithin(file, String(mountPath)))
     .toSorted((one, other) => String(other.mountPath).length - String(one.mountPath).length)[0];
-}
-
-/** Whether a path is a folder, or below it. */
-export function isWithin(path: string, folder: string): boolean {
-  return posix.join('/', path, '/').startsWith(posix.join('/', folder, '/'));
 }
 
 /**

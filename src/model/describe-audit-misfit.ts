@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
-import { type AuditMisfit, isWithin } from './audit-fit.ts';
+import { describeAuditConflict, isWithin, otherName } from '../api/audit-conflicts.ts';
+import type { AuditMisfit } from './audit-fit.ts';
 import { PATHS } from './server-pod.ts';
 
 /** Why no member could lead with the data of a backup, and what to change in the spec. It ends without a full stop. */
@@ -9,17 +10,12 @@ export function describeBackupMisfits(misfits: readonly AuditMisfit[]): string {
 }
 
 function causeOf(misfit: AuditMisfit): string {
+  if ('configured' in misfit) return describeAuditConflict(misfit, 'spec.configuration.audit');
   const { path, file = '' } = misfit.device;
   const device = `its audit device "${path}"`;
   switch (misfit.reason) {
     case 'NewWithoutVolume':
       return `the audit device "${path}" of spec.configuration.audit writes to ${file}, which is on no writable volume`;
-    case 'OtherSettings':
-      return `${device} has other settings than the one in spec.configuration.audit`;
-    case 'EnabledByApi':
-      return `${device} was enabled through the API, and spec.configuration.audit has one with that name`;
-    case 'NestedName':
-      return `the name of ${device} overlaps with "${misfit.configured}" in spec.configuration.audit`;
     case 'NoVolume':
       return `${device} writes to ${file}, which is on no writable volume`;
     case 'NoSyslog':
@@ -42,9 +38,4 @@ function fixOf(misfit: AuditMisfit): string {
   return isWithin(folder, PATHS.audit)
     ? `Set spec.auditStorage, or mount a writable volume at ${PATHS.audit} ${mount}`
     : `Mount a writable volume at ${folder} ${mount}`;
-}
-
-/** A name for a device that has to be renamed. */
-export function otherName(path: string): string {
-  return `${path.replaceAll('/', '-')}-2`;
 }

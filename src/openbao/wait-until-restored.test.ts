@@ -47,7 +47,7 @@ test.each([
 });
 
 test.each([
-  ['no leader', 1, /A common cause: the audit devices/],
+  ['no leader', 1, /No server has become the leader/],
   ['a server that is stuck', 2, /restart it if it is stuck.*may have kept its old data/],
 ])('a cluster that does not come back gets the next step for %s', async (_what, count, hint) => {
   const body = {

@@ -222,12 +222,8 @@ function nextStep(states: readonly ServerState[], missing: string): string {
       'If it stays sealed, check that it has the seal key of the backup.'
     );
   }
-  if (states.every(({ role }) => role === 'standby')) {
-    return (
-      "Check the servers' logs. A common cause: " +
-      'the audit devices in their configuration differ from those in the snapshot.'
-    );
-  }
+  if (states.every(({ role }) => role === 'standby'))
+    return "No server has become the leader: check the servers' logs.";
   return (
     'Check the log of each server that is not back, and restart it if it is stuck. ' +
     `One that ${BAO.listPeers()} does not show is no member, and never gets the data: remove its address. ` +

@@ -1,4 +1,4 @@
-import { type AuditDevice, summarizeAuditDevice } from '../api/audit-device.ts';
+import { type AuditDevice, type AuditSettings, summarizeAuditDevice } from '../api/audit-device.ts';
 import { Keyring, type Keys } from './keys.ts';
 import { NamespaceStorage } from './namespace-storage.ts';
 import { Unpacker } from './unpacker.ts';
@@ -7,6 +7,8 @@ import { Unpacker } from './unpacker.ts';
 export interface OpenedCore {
   readonly keyring: Keyring;
   readonly auditDevices: readonly AuditDevice[];
+  /** The same devices with their options, which can have credentials. */
+  readonly auditSettings: readonly AuditSettings[];
 }
 
 /**
@@ -20,5 +22,6 @@ export function openCore(entries: ReadonlyMap<string, Buffer>, keys: Keys): Open
   if (keyring === undefined) return undefined;
   const storage = new NamespaceStorage('', () => keyring, new Unpacker());
   for (const [key, value] of entries) storage.entries.set(key, value);
-  return { keyring, auditDevices: Array.from(storage.table('audit').values(), summarizeAuditDevice) };
+  const auditSettings = [...storage.table('audit').values()];
+  return { keyring, auditDevices: auditSettings.map(summarizeAuditDevice), auditSettings };
 }

@@ -3,11 +3,11 @@ import { laterVersion, missingImage, VERSIONS } from '../../../emulators/version
 import { backupSchema, type BackupSpec } from '../../../src/api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
+import { needsPlugin } from '../../../src/api/mount-types.ts';
 import type { BackupMade } from '../../../src/health/history.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import { needsPlugin } from '../../../src/model/mount-types.ts';
 import { Clients } from '../../openbao/clients.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';

@@ -1,8 +1,8 @@
 /** OpenBao stores its audit devices with the data, so a change of the spec has to fit them. */
+import { otherName } from '../../api/audit-conflicts.ts';
 import type { ServedSpec } from '../../api/cluster/status.ts';
 import { Failure } from '../../base/failure.ts';
 import { type AuditMisfit, auditMisfits, setUpOfSpec } from '../../model/audit-fit.ts';
-import { otherName } from '../../model/describe-audit-misfit.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import type { ReadContext } from '../model/context.ts';
 

@@ -1,6 +1,8 @@
-/** The rows of `phases.ts` about the audit devices of the backup. */
+/** The rows of `phases.ts` about the audit devices and plugins of the backup. */
+import { WITHOUT_PLUGIN_HINT } from '../../api/mount-types.ts';
 import type { RestoreAudit } from '../../api/restore.ts';
 import { isInitRestore } from '../../model/restores.ts';
+import type { RestoreObservation } from './observed.ts';
 import { type Row, START_TIMEOUT_MS } from './row.ts';
 
 /** What a restore could not check, for its message. */
@@ -8,10 +10,21 @@ export function notCheckedNote(audit: RestoreAudit | undefined): string | undefi
   return audit?.notChecked && `not checked: ${audit.notChecked}`;
 }
 
+const withoutPluginIn = ({ due, job }: RestoreObservation): string | undefined =>
+  due === 'audit' ? job?.outcome?.report?.withoutPlugin : undefined;
+
+/** The Job that reads the backup has found mounts which the members would not run. */
+export const PLUGIN_MISSING: Row = {
+  when: (seen) => withoutPluginIn(seen) !== undefined && seen.wanted?.force !== true,
+  next: 'Failed',
+  message: (seen) => `${withoutPluginIn(seen) ?? ''}. ${WITHOUT_PLUGIN_HINT} force: true`,
+  keep: () => ({ failureCode: 'restore-refused' }),
+};
+
 /** The Job that reads the devices has ended, or is given up. */
 export const AUDIT_READ: Row = {
   when: ({ due, audit }) => due === 'audit' && audit !== undefined,
-  message: ({ audit }) => notCheckedNote(audit) ?? 'the audit devices of the backup are read',
+  message: (seen) => withoutPluginIn(seen) ?? notCheckedNote(seen.audit) ?? 'the audit devices of the backup are read',
   keep: ({ audit }) => ({ audit }),
 };
 

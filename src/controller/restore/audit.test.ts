@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { auditDevicesIn } from '../../../simulation/openbao/audit.ts';
+import { describeMountsWithoutPlugin } from '../../api/mount-types.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { staticKey } from '../testing/openbao-fixture.ts';
 import { initRequests } from '../testing/origin.ts';
@@ -105,7 +106,7 @@ describe('AUDIT-1: a restore whose backup has an audit device', () => {
       kube.changeReport = (report) => ('auditDevices' in report ? { failure } : report);
       await until(kube, () => kube.status.phase === 'Settling' && /not checked/.test(kube.status.message ?? ''));
       expect(kube.status.message).toContain(
-        'not checked: the audit devices of the backup: Job undo-audit: the seal is out of reach',
+        'not checked: the audit devices and plugins of the backup: Job undo-audit: the seal is out of reach',
       );
       kube.change(VOLUME);
       await untilCompleted(kube);
@@ -114,9 +115,27 @@ describe('AUDIT-1: a restore whose backup has an audit device', () => {
 });
 
 test('a backup without audit devices needs no further Job', async () => {
-  const kube = await RestoringCluster.prepare({ replicas: 1 });
+  const kube = await RestoringCluster.prepare({ replicas: 1, spec: { version: '2.6.6' } });
   await kube.until('Completed');
   expect([kube.status.audit, kube.get(Job, 'undo-audit')]).toEqual([{ devices: [] }, undefined]);
+});
+
+test.each([
+  [false, 'Failed'],
+  [true, 'Completed'],
+])('a backup with a mount whose plugin the members lack, with force: %s', async (force, phase) => {
+  const kube = await prepare('stdout', { wanted: { force } });
+  const withoutPlugin = describeMountsWithoutPlugin(['auth/ldap/ (ldap)']);
+  kube.changeReport = (report) => ('auditDevices' in report ? { ...report, withoutPlugin } : report);
+  await until(kube, () => kube.status.phase === phase);
+  expect(kube.status.message?.includes('auth/ldap/ (ldap)')).toBe(!force);
+});
+
+test('the mounts of a backup are read if the members have a version that lacks some types', () => {
+  const verified = { hasAuditDevices: false, product: 'openbao', openbaoVersion: '2.6.6' };
+  const job = { name: 'job', outcome: { succeeded: true, report: { verified } } } as ObservedJob;
+  expect(auditAfterCheck(aContext({}), job, { version: '2.6.6' })).toEqual({ devices: [] });
+  expect(auditAfterCheck(aContext({}), job, { version: '2.7.4' })).toBeUndefined();
 });
 
 describe('what is not checked', () => {
@@ -141,7 +160,7 @@ describe('what is not checked', () => {
 
   test.each([
     [2, undefined],
-    [4, 'the audit devices of the backup: Job job has not read them within 3 minutes: no node fits'],
+    [4, 'the audit devices and plugins of the backup: Job job has not read them within 3 minutes: no node fits'],
   ])('after %i minutes without a pod is %s', (minutes, expected) => {
     const ctx = aContext({});
     const creationTimestamp = new Date(ctx.operator.now().getTime() - minutes * 60_000).toISOString();

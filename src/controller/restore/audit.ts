@@ -3,6 +3,7 @@
  * waive that.
  */
 import { type AuditDevice, describeAuditDevice } from '../../api/audit-device.ts';
+import { mayLoseMountTypes } from '../../api/mount-types.ts';
 import type { RestoreAudit } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import { problemOf } from '../../health/job-outcome.ts';
@@ -20,11 +21,16 @@ import type { ObservedJob, RestoreObservation } from './observed.ts';
 export const READ_MINUTES = 3;
 
 /**
- * What the verification of a backup shows about its devices; undefined if it has some, which a further Job has to read.
+ * What the verification of a backup shows about its devices. Undefined if a further Job has to read them, or its
+ * mounts.
  */
-export function auditAfterCheck({ spec }: RestoreReadContext, { outcome }: ObservedJob): RestoreAudit | undefined {
-  const hasDevices = outcome?.report?.verified?.hasAuditDevices;
-  if (hasDevices === false) return { devices: [] };
+export function auditAfterCheck(
+  { spec }: RestoreReadContext,
+  { outcome }: ObservedJob,
+  servers: RestoreObservation['servers'] = {},
+): RestoreAudit | undefined {
+  const { hasAuditDevices: hasDevices, product, openbaoVersion: version } = outcome?.report?.verified ?? {};
+  if (hasDevices === false && !mayLoseMountTypes({ product, version }, servers)) return { devices: [] };
   if (hasDevices === undefined)
     return { notChecked: 'whether the backup has audit devices: the executor does not report that' };
   return spec.external && unread('the operator does not know the configuration of external servers');
@@ -48,7 +54,7 @@ export function auditAfterReading(
 
 /** The result for a backup whose devices are unknown. */
 export function unread(cause: string): RestoreAudit {
-  return { notChecked: `the audit devices of the backup: ${withoutStop(cause)}` };
+  return { notChecked: `the audit devices and plugins of the backup: ${withoutStop(cause)}` };
 }
 
 /**

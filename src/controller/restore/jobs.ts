@@ -41,12 +41,14 @@ export function verifyBackupJob(ctx: RestoreContext): KubeManifest<Job> {
 }
 
 /**
- * The Job that reads the audit devices of the verified backup. Its pod is that of rehearsals, and has the seal. So it
- * never runs `spec.image`: the right to restore must not give the seal key to any program.
+ * The Job that reads the audit devices and mounts of the verified backup. Its pod is that of rehearsals, and has the
+ * seal. So it never runs `spec.image`: the right to restore must not give the seal key to any program.
  */
 export function auditJob(ctx: RestoreContext, key: string): KubeManifest<Job> {
   const input = { ...sourceInput(ctx, namedSource(ctx)), server: serverImage(ctx) };
   const args = ['read-audit-devices', keyArgument(key), ...asOfFlags(ctx.wanted.source)];
+  const version = ctx.cluster.status?.version;
+  if (version !== undefined) args.push(`--for-version=${version}`);
   return jobOf(ctx, 'audit', { spec: readingJobSpec(input, `${READ_MINUTES}m`, args) });
 }
 

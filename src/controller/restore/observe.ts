@@ -87,7 +87,7 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Rest
   await serversOf(ctx).requireRight(ctx);
   const servers = await serversOf(ctx).describe(ctx);
   const volumeSize = ctx.spec.external === undefined ? ctx.spec.storage.size : undefined;
-  return { due: 'check', job, restores, servers, volumeSize, audit: auditAfterCheck(ctx, job) };
+  return { due: 'check', job, restores, servers, volumeSize, audit: auditAfterCheck(ctx, job, servers) };
 }
 
 /** The steps between verifying the backup and replacing the data. */

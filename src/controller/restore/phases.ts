@@ -3,7 +3,7 @@ import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
 import { clusterNameIn, type JobPurpose, type RestorePhase } from '../../model/restores.ts';
-import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
+import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote, PLUGIN_MISSING } from './audit-rows.ts';
 import { completedMessage, followUpIn } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
 import { verifiedBackup, waivedIn, whyUnfit } from './fit.ts';
@@ -174,6 +174,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
   Preparing: [
     ...BEFORE_THE_START,
     AUDIT_WAIT,
+    PLUGIN_MISSING,
     AUDIT_READ,
     {
       when: ({ due, job }) => due !== undefined && due !== 'restore' && job?.job === undefined,

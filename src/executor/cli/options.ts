@@ -31,6 +31,7 @@ type WithValue =
   | 'fallback'
   | 'file'
   | 'for'
+  | 'forVersion'
   | 'plan'
   | 'preRestoreBackup'
   | 'secretVersion'

@@ -32,13 +32,24 @@ export function readSeal(
   type?: string,
   { isDisabled = false } = {},
 ): Seal | undefined {
-  const isFolder = existsSync(path) && statSync(path).isDirectory();
-  const items = (isFolder ? filesIn(path) : [path]).flatMap(readBlocks).flatMap((block) => Object.entries(block));
-  // The server ignores the case of these names.
-  const configuration = joinItems(items.map(([name, value]) => [name.toLowerCase(), value]));
+  const configuration = readServerConfiguration(path);
   requireOneSeal(path, configuration);
   const seal = sealIn(configuration, { type, isDisabled, override: baoVariable(env, 'SEAL_TYPE') });
-  return seal && withPaths(seal, isFolder ? path : dirname(path));
+  return seal && withPaths(seal, isFolder(path) ? path : dirname(path));
+}
+
+/**
+ * Reads the configuration of a server into its JSON form: a file, or a folder as `-config` takes it.
+ * @throws {Failure} `config`
+ */
+export function readServerConfiguration(path: string): Block {
+  const items = (isFolder(path) ? filesIn(path) : [path]).flatMap(readBlocks).flatMap((block) => Object.entries(block));
+  // The server ignores the case of these names.
+  return joinItems(items.map(([name, value]) => [name.toLowerCase(), value]));
+}
+
+function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
 }
 
 function filesIn(folder: string): string[] {
@@ -144,7 +155,7 @@ export function filesOf({ options }: Seal): string[] {
  * @param path of the configuration
  */
 export function ambiguousFiles(seal: Seal, path: string): string[] {
-  const folder = statSync(path).isDirectory() ? path : dirname(path);
+  const folder = isFolder(path) ? path : dirname(path);
   return filesOf(seal)
     .filter((file) => !isAbsolute(file))
     .map((file) => ({ used: resolve(file), other: resolve(folder, file) }))

@@ -1,8 +1,8 @@
+import { lacksMountTypes, type MountCategory, needsPlugin } from '../../../api/mount-types.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
-import { lacksMountTypes, type MountCategory, needsPlugin } from '../../../model/mount-types.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { Mounts, ServerMount } from '../../model/openbao.ts';

@@ -33,14 +33,15 @@ import {
 } from '../command.ts';
 import { PARTIAL_TOPIC } from '../help-topics.ts';
 import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore/advice.ts';
+import { withAuditAsCause } from '../restore/audit.ts';
 import { obtainConsent } from '../restore/consent.ts';
 import { offerFittingBackup } from '../restore/fitting-backup.ts';
 import { followUpLines, reportFollowUp, withFollowUp } from '../restore/follow-up.ts';
-import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
+import { dryRun, logLines, planText, prepare, type Prepared, warningsOf } from '../restore/plan.ts';
 import { backUpUnlessEmpty } from '../restore/pre-restore.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
-import { requireSigned, tryKeys } from '../restore/try-keys.ts';
+import { tryKeys } from '../restore/try-keys.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
@@ -157,9 +158,8 @@ export const restoreCommand: Command = {
       if (options.dryRun === true) return await dryRun(input, restore);
       const plan = await planRestore(restore);
       requireIsolation(settings, outsideOfWhole(plan.archive));
-      const trial = await tryKeys(input, restore);
-      requireSigned(trial, plan.archive);
-      return await replace(input, { restore, plan, trial }, { ...stated, destination });
+      const prepared = await prepare(input, restore, plan, await tryKeys(input, restore));
+      return await replace(input, prepared, { ...stated, destination });
     };
     const useOrOffer: typeof use = (backup, repository, source) =>
       use(backup, repository, source).catch(offerFittingBackup(source, backup, restoreCommand, input));
@@ -209,7 +209,7 @@ async function replace(
     return {
       data: { keys: plan.keys, ...steps },
       text: '',
-      failure: withNextSteps(failure, input),
+      failure: withNextSteps(withAuditAsCause(failure, plan), input),
     };
   }
 }

@@ -10,7 +10,8 @@ import { cloneWarning, describeRestorePlan, type RestorePlan } from '../../opera
 import { planRestore, requirePermission, requireTarget, type RestoreInput } from '../../operations/restore/restore.ts';
 import { requireIsolation } from '../../operations/restore/test-servers.ts';
 import type { CommandInput, CommandResult } from '../command.ts';
-import { auditLines } from './audit.ts';
+import { checkAuditDevices } from './audit.ts';
+import { checkPlugins } from './plugins.ts';
 import { tryPreview } from './preview.ts';
 import { type KeyTrial, requireSigned, tryKeys } from './try-keys.ts';
 
@@ -19,28 +20,41 @@ export interface Prepared {
   readonly restore: RestoreInput;
   readonly plan: RestorePlan;
   readonly trial: KeyTrial;
+  /** What the plan says about the backup's audit devices, and about its mounts that need a plugin. */
+  readonly audit: readonly Words[];
+  readonly plugins: readonly Words[];
+}
+
+/**
+ * The checks of a plan that need the keys of its backup.
+ * @throws {Failure} `snapshot-unproven`; `restore-refused` if the servers cannot run the backup
+ */
+export async function prepare(
+  input: CommandInput,
+  restore: RestoreInput,
+  plan: RestorePlan,
+  trial: KeyTrial,
+): Promise<Prepared> {
+  requireSigned(trial, plan.archive);
+  const audit = checkAuditDevices(input, plan, trial, restore.side.sealType === 'shamir');
+  return { restore, plan, trial, audit, plugins: await checkPlugins(restore, plan, trial) };
 }
 
 /** The plan, to read before agreeing. */
-export function planText(input: CommandInput, prepared: Prepared): Words {
-  const { plan, trial } = prepared;
-  return describeRestorePlan(plan, { undo: undoOf(input), tried: trial.words, audit: auditOf(prepared) }, input.now());
-}
-
-function auditOf({ restore, plan, trial }: Prepared): Words[] {
-  return auditLines(plan, trial, restore.side.sealType === 'shamir');
+export function planText(input: CommandInput, { plan, trial, audit, plugins }: Prepared): Words {
+  return describeRestorePlan(plan, { undo: undoOf(input), tried: trial.words, audit, plugins }, input.now());
 }
 
 /** What a run without a terminal logs of its plan. A Job cannot be given keys. */
 export function logLines({ settings }: CommandInput, prepared: Prepared): Words[] {
-  const { restore, plan, trial } = prepared;
+  const { restore, plan, trial, audit, plugins } = prepared;
   const lacksKeys = (restore.force || trial.isUnavailable === true) && settings.jobName === undefined;
   return [
     ...plan.waived.lines.map((line) => warning(`--force: ${line}`)),
     ...describeKeyChanges(plan.keys).map((line) => note(line)),
     ...outsideOfWhole(plan.archive).map((line) => note(line)),
     ...(trial.opened ? [trial.words] : lacksKeys ? [warning(trial.words)] : []),
-    ...(settings.jobName === undefined ? auditOf(prepared) : []),
+    ...(settings.jobName === undefined ? [...audit, ...plugins.map(warning)] : []),
   ];
 }
 
@@ -68,12 +82,12 @@ export async function dryRun(input: CommandInput, restore: RestoreInput): Promis
   const { liveKeys, ...preview } = await tryPreview(restore, trial);
   const plan = await planRestore({ ...restore, liveKeys });
   requireIsolation(input.settings, outsideOfWhole(plan.archive));
-  requireSigned(trial, plan.archive);
+  const prepared = await prepare(input, restore, plan, trial);
   await requirePermission(restore, plan);
   const { backup, archive, target, waived, keys } = plan;
   const checked = restore.force
     ? 'The backup is complete, and --force waives the checks that are listed above.'
-    : 'The backup has passed the checks, but OpenBao checks the seal key only when it receives the backup.';
+    : 'The backup has passed the checks that could be made. OpenBao checks the seal key when it receives it.';
   const { sealKeyId, hasAuditDevices } = archive;
   const verified = { key: backup.key, sealKeyId, rootSealKeyId: rootSealKeyOf(archive), hasAuditDevices };
   return {
@@ -91,7 +105,7 @@ export async function dryRun(input: CommandInput, restore: RestoreInput): Promis
     },
     text: joinWords(
       [
-        planText(input, { restore, plan, trial }),
+        planText(input, prepared),
         ...warningsOf(plan, restore),
         '',
         preview.text,

@@ -4,7 +4,7 @@ import type { RestoreStep } from '../../../api/restore.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import type { Misfit } from '../../../archive/fit.ts';
+import type { Misfit, ServerSide } from '../../../archive/fit.ts';
 import { section } from '../../../base/layout.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { flag, joinWords, type Words, words } from '../../../base/words.ts';
@@ -12,6 +12,7 @@ import { isFromElsewhere } from '../../../history/addresses.ts';
 import { hasOperatorOrigin } from '../../../history/backup.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import { outsideOfWhole } from '../../../recovery/views/outside-effects.ts';
+import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
 import type { ResolvedBackup } from '../../repository/select.ts';
 import { describeFollowUp, type FollowUp } from './follow-up.ts';
 
@@ -30,6 +31,9 @@ export interface RestorePlan {
   /** The misfits that `--force` waives, and in words all that it gives up. */
   readonly waived: { readonly kinds: readonly Misfit[]; readonly lines: readonly string[] };
   readonly keys: KeyChanges;
+  /** The keys and audit devices of the live data, encrypted, if they were read. */
+  readonly liveEntries: CoreEntries | undefined;
+  readonly servers: ServerSide;
   readonly absentees: Absentees;
   /** What a person has to do on each server afterwards. `lines` words these steps, and adds the steps for the keys. */
   readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
@@ -47,10 +51,16 @@ export interface RestorePlan {
  * @param undo how to get the current data back
  * @param tried what became of the user's keys
  * @param audit what is known of the backup's audit devices
+ * @param plugins what is known of its mounts that need a plugin
  */
 export function describeRestorePlan(
   plan: RestorePlan,
-  { undo, tried, audit }: { readonly undo: string; readonly tried: Words; readonly audit: readonly Words[] },
+  {
+    undo,
+    tried,
+    audit,
+    plugins,
+  }: { readonly undo: string; readonly tried: Words } & Record<'audit' | 'plugins', readonly Words[]>,
   now: Date,
 ): Words {
   const { target, waived, keys, steps, backup } = plan;
@@ -63,6 +73,7 @@ export function describeRestorePlan(
     `Lost    ${lossOf(target, backup)}`,
     ...section('Keys', [...(ofKeys.length === 0 ? ['No key changes.'] : ofKeys), tried]),
     ...section('Audit', audit),
+    ...section('Plugins', plugins),
     ...section('Forced', waived.lines),
     ...section('Outside', outsideOfWhole(plan.archive)),
     `Undo    ${undo}`,

@@ -82,6 +82,8 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
     target,
     waived: { kinds: fit.waived, lines: input.force ? describeWaived(fit.waived, subject) : [] },
     keys,
+    liveEntries: entries,
+    servers,
     absentees,
     steps: { kinds: fit.steps, lines },
     followUp: await findWholeFollowUp(input, archive, servers),

@@ -1,8 +1,7 @@
 import { expect, test } from '@jest/globals';
-import type { ClusterSpec } from '../api/cluster/spec.ts';
-import { auditDevicesOf } from './audit-devices.ts';
+import { auditDevicesOf } from './configured-audit.ts';
 
-const devicesOf = (audit: unknown) => auditDevicesOf({ configuration: { audit } } as unknown as ClusterSpec);
+const devicesOf = (audit: unknown) => auditDevicesOf({ configuration: { audit } });
 const options = { file_path: '/tmp/audit.log', log_raw: 'false' };
 const USUAL = [{ file: { main: { options } } }];
 

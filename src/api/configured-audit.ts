@@ -1,22 +1,25 @@
-/** The audit devices in the configuration of a cluster. */
-import { type AuditDevice, summarizeAuditDevice } from '../api/audit-device.ts';
-import type { ClusterSpec } from '../api/cluster/spec.ts';
+/** The audit devices in the configuration of a server. */
 import { isRecord } from '../base/json.ts';
+import { type AuditDevice, type AuditSettings, summarizeAuditDevice } from './audit-device.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The audit devices of a spec. What OpenBao could not read as one is left out. */
-export function auditDevicesOf(spec: ClusterSpec): AuditDevice[] {
-  const blocks = objectsIn(spec.configuration?.['audit']);
-  return blocks.flatMap(devicesIn).map(({ type, path, description = '', local, options }) =>
-    summarizeAuditDevice({
+/** The audit devices of a spec. */
+export function auditDevicesOf({ configuration }: { readonly configuration?: Fields | undefined }): AuditDevice[] {
+  return auditSettingsIn(configuration ?? {}).map(summarizeAuditDevice);
+}
+
+/** The stanzas `audit` of a configuration in its JSON form. What OpenBao could not read as one is left out. */
+export function auditSettingsIn(configuration: Fields): AuditSettings[] {
+  return objectsIn(configuration['audit'])
+    .flatMap(devicesIn)
+    .map(({ type, path, description = '', local, options }) => ({
       type: String(type),
       path: String(path),
       description: String(description),
       local: String(local) === 'true',
       options: Object.fromEntries(entriesIn(options).map(([name, value]) => [name, String(value)])),
-    }),
-  );
+    }));
 }
 
 /** The devices in a block, which has either the fields `type` and `path`, or devices below their type and path. */
