@@ -135,6 +135,10 @@ testCommands(runnerOf(BAO, type), {
     await recover(again);
     expect(await valueAt('moved/db')).toBe('kept');
   },
+  async reloadMount(run) {
+    expect(await run({ namespace, mount: 'transit/' })).toContain('Reloaded mounts');
+    expect(await decrypt()).toBe('kept');
+  },
   async enableAuthMethod(run) {
     await inTeam('bao auth disable approle');
     const again = 'team/auth/approle/role/app';

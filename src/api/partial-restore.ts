@@ -28,6 +28,7 @@ export const PARTIAL_KINDS = {
   tokenRole: ['token role', 'token roles'],
   plugin: ['plugin', 'plugins'],
   workflow: ['workflow', 'workflows'],
+  externalKey: ['setting of an external key', 'settings of external keys'],
   quota: ['quota', 'quotas'],
 } as const;
 

@@ -31,7 +31,7 @@ export function singlesOf(side: SnapshotInventory, namespace: PlacedNamespace, w
     const name = nameField
       ? String(bytesField(side.plaintext(key), nameField))
       : decodeKeyPart(key.slice(folder.length));
-    return { kind, key, name, path: namespace.path + where.path + name };
+    return { kind, key, name, path: namespace.path + where.path + (where.pathOf?.(name) ?? name) };
   });
 }
 

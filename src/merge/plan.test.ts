@@ -10,6 +10,25 @@ function scene() {
 }
 const pathsOf = ({ items }: { items: readonly { path: string }[] }) => items.map(({ path }) => path).sort();
 
+describe('the mappings of external keys', () => {
+  const CONFIG = 'sys/external-keys/configs/hsm';
+  test.each([
+    [{ onlyMissing: true }, ['pki/', CONFIG, `${CONFIG}/keys/ca`, `${CONFIG}/keys/other`]],
+    [{ only: [CONFIG] }, [CONFIG, `${CONFIG}/keys/ca`, `${CONFIG}/keys/other`]],
+    [{ only: [`${CONFIG}/keys/other`] }, [CONFIG, `${CONFIG}/keys/other`]],
+    [{ only: ['pki'] }, ['pki/', CONFIG, `${CONFIG}/keys/ca`]],
+    [{ only: ['pki'], except: [CONFIG] }, ['pki/']],
+  ])('come back with what needs them: %j', async (selection, paths) => {
+    const { root, backup, live } = scene();
+    root.mount('mounts', 'pki/', 'pki');
+    backup.put(CONFIG, '{"plugin":"transit"}');
+    backup.put('sys/external-keys/keys/hsm/ca', '{"grants":{"pki/":{}}}');
+    backup.put('sys/external-keys/keys/hsm/other', '{"grants":null}');
+    const merge = await mergeOf(backup, live, selection);
+    expect([pathsOf(merge), merge.obstacles]).toEqual([paths, []]);
+  });
+});
+
 describe('what is gone', () => {
   test('a namespace comes back with its children, and without tokens, leases and cubbyholes', async () => {
     const { root, backup, live } = scene();

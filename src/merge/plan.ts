@@ -2,6 +2,7 @@
 import { Draft, type MergeRequest } from './draft.ts';
 import { planIdentities, planIdentitiesOfLost } from './identities/plan.ts';
 import type { MergeSides, PlacedMount, PlacedNamespace } from './inventory.ts';
+import { planExternalKeys } from './plan-external-keys.ts';
 import { isBuiltInMount, newcomersAt, planMount, takeMount, takePlugins } from './plan-mounts.ts';
 import { planSingleEntries, planSingleEntriesOfLost } from './plan-single-entries.ts';
 import { planPutBack } from './put-back.ts';
@@ -72,6 +73,7 @@ function planContents(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll:
   const takesIdentities = draft.claim(`${both.backup.path}identity/`, { isImplied: takesAll });
   const entityIds = takesIdentities ? planIdentities(draft, both) : new Set<string>();
   planSingleEntries(draft, both, { takesAll, takesIdentities, entityIds });
+  planExternalKeys(draft, both.backup);
 }
 
 /** A namespace that only the backup has, in one that both have. */

@@ -14,6 +14,8 @@ export interface SingleKind {
   readonly path: string;
   /** Set if the key has an ID, and the name is this field of a protobuf message. */
   readonly nameField?: number;
+  /** Turns the rest of a key into the rest of its path, if the two differ. */
+  readonly pathOf?: (name: string) => string;
 }
 
 /** The entries of external plugins, by type of plugin, name and version. */
@@ -32,6 +34,19 @@ export const MFA_KEYS = 'sys/mfa/totpkeys/';
 /** In an identity store: the public keys for OIDC, by the IDs that the named keys have for them. */
 export const OIDC_PUBLIC_KEYS = `${oidcTokens}public_keys/`;
 
+/** The connections to key services. */
+export const EXTERNAL_KEY_CONFIGS: SingleKind = {
+  kind: 'externalKey',
+  folder: 'sys/external-keys/configs/',
+  path: 'sys/external-keys/configs/',
+};
+/** The mappings of external keys, by the name of their connection and their own. */
+export const EXTERNAL_KEY_MAPPINGS: SingleKind = {
+  ...EXTERNAL_KEY_CONFIGS,
+  folder: 'sys/external-keys/keys/',
+  pathOf: (name) => name.replace('/', '/keys/'),
+};
+
 const oidc = (folder: string, name: string): SingleKind => ({
   kind: 'oidc',
   folder,
@@ -46,6 +61,8 @@ export const SINGLE_KINDS: readonly SingleKind[] = [
   { kind: 'tokenRole', folder: 'sys/token/roles/', path: 'auth/token/roles/' },
   { kind: 'plugin', folder: PLUGIN_CATALOG, path: 'sys/plugins/catalog/' },
   { kind: 'workflow', folder: 'workflows/', path: 'sys/workflows/manage/' },
+  EXTERNAL_KEY_CONFIGS,
+  EXTERNAL_KEY_MAPPINGS,
   { kind: 'quota', folder: 'sys/quotas/rate-limit/', path: 'sys/quotas/rate-limit/' },
   { kind: 'mfa', folder: MFA_METHODS, path: 'identity/mfa/method/' },
   MFA_ENFORCEMENTS,

@@ -10,6 +10,8 @@ const fieldsSchema = z
     key_ring: z.array(z.object({ key_id: z.string() })).nullish(),
     /** Of a plugin: whether the server's configuration has registered it. */
     declarative: z.boolean().optional(),
+    /** Of the mapping of an external key: the paths of the mounts that may use it. */
+    grants: z.record(z.string(), z.unknown()).nullish(),
     /** Of a quota: what it limits. */
     namespace_path: z.string().optional(),
     mount_path: z.string().optional(),

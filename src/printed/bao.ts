@@ -118,6 +118,8 @@ export const BAO = {
     sh` ${flags({ path: engine.mount, version: String(engine.engine) })} kv`,
   moveEngine: (move: InNamespace & { readonly from: string; readonly to: string }): string =>
     sh`${cli(move)} secrets move ${within(move)} ${operands(move.from, move.to)}`,
+  reloadMount: (engine: InNamespace & { readonly mount: string }): string =>
+    sh`${cli(engine)} plugin reload ${within(engine)} ${flags({ mounts: engine.mount })}`,
   enableAuthMethod: (method: InNamespace & { readonly type: string; readonly path?: string }): string =>
     sh`${cli(method)} auth enable ${within(method)} ${flags({ path: method.path })} ${method.type}`,
   /** Creates the namespace `from`, and those inside it down to `to`. */

@@ -36,6 +36,8 @@ export interface Defect {
   readonly hint?: string | undefined;
   /** What else has to come back to end this. */
   readonly losses?: readonly Loss[];
+  /** Set if it is only not known whether something works. That is a warning, and no failure. */
+  readonly isUnchecked?: boolean;
   /** The default is `server-failed`. */
   readonly code?: FailureCode;
 }

@@ -10,23 +10,26 @@ export const PARTIAL_FLAGS = [
   {
     flags: '--only <path>',
     description:
-      'restore only this lost engine, auth/METHOD, namespace, sys/policies/acl/NAME or identity; can be repeated',
+      'experimental: restore only this lost engine, auth/METHOD, namespace, sys/policies/acl/NAME or identity; ' +
+      'can be repeated',
     isRepeatable: true,
   },
   {
     flags: '--only-missing',
-    description: 'restore only the mounts, namespaces, policies and identities that are gone',
+    description: 'experimental: restore only the mounts, namespaces, policies and identities that are gone',
   },
   {
     flags: '--reset <path>',
-    description: 'put this engine or auth/METHOD back to the backup, and discard its changes since; can be repeated',
+    description:
+      'experimental: put this engine or auth/METHOD back to the backup, and discard its later changes; can be repeated',
     isRepeatable: true,
   },
   { flags: '--except <path>', description: 'leave this out of what is missing; can be repeated', isRepeatable: true },
   { flags: '--allow-lost-writes', description: 'continue a partial restore although clients write meanwhile' },
   {
     flags: '--allow-lost-restrictions',
-    description: 'continue although logins come back without an MFA, a deny or a disabled entity of the backup',
+    description:
+      'continue although logins come back without an MFA, a restricting policy or a disabled entity of the backup',
   },
 ] as const;
 

@@ -28,11 +28,17 @@ export async function findDefects(
     } catch (error) {
       const { code, message, hint } = asFailure(error);
       const text = `not checked whether the ${kind.noun[1]} work: ${message}`;
-      if (code === 'server-forbidden') log(warning(text));
-      else defects.push({ text, hint, code });
+      defects.push(code === 'server-forbidden' ? { text, isUnchecked: true } : { text, hint, code });
     }
   }
-  return defects.map((each) => ({ ...each, text: printableName(each.text) }));
+  const printable = defects.map((each) => ({ ...each, text: printableName(each.text) }));
+  for (const each of printable.filter(({ isUnchecked }) => isUnchecked)) log(warning(describeDefect(each)));
+  return printable.filter(({ isUnchecked }) => isUnchecked !== true);
+}
+
+/** A defect with its fix, for a warning. */
+export function describeDefect({ text, hint }: Defect): string {
+  return hint === undefined ? text : `${text}. ${hint}`;
 }
 
 /** The failure for the first of some defects. @param cures lines with the commands that end any of them */

@@ -6,7 +6,7 @@ import type { LiveServer } from '../live/server.ts';
 import { groupUnwritten } from '../live/writes.ts';
 import { offerCommands, type SourcedFlags } from '../ways/offers.ts';
 import { laterCautions } from './cautions.ts';
-import { findDefects } from './defects.ts';
+import { describeDefect, findDefects } from './defects.ts';
 import { countItems, nameItems, warningsAboutItems } from './describe.ts';
 import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
 import type { PlannedItem } from './plan.ts';
@@ -30,7 +30,7 @@ export async function showResult(
   for (const limit of report.limits ?? []) log(note(limit));
   const warnings = [
     ...later.map(({ text }) => text),
-    ...defects.map(({ text, hint }) => (hint === undefined ? text : `${text}. ${hint}`)),
+    ...defects.map(describeDefect),
     ...leftovers(done, writes),
     ...restOfEngine(done, writes),
     ...warningsAboutItems(found, maySee),

@@ -7,6 +7,7 @@ import { UnfitBackup } from '../../../archive/describe-fit.ts';
 import type { SnapshotFacts } from '../../../archive/facts.ts';
 import { differ, fitOf } from '../../../archive/fit.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
+import { isOlder, minorOf } from '../../../base/version.ts';
 import { words } from '../../../base/words.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
 import { readSnapshot, type SnapshotStream } from '../../../openbao/snapshot.ts';
@@ -35,6 +36,7 @@ export async function takeFresh(input: PartialInput, session: LeaderSession, kno
   const { limits, now, log, signal } = input;
   const { leader, token } = session;
   const health = await leader.health(signal);
+  requireTestedVersion(health);
   requireSameProgram(input, health);
   requireOwnBackup(input, input.side.clusterId, health.clusterId);
   const requestedAt = now();
@@ -69,6 +71,22 @@ function ofLiveData(error: unknown): never {
     ...(failure.reason === WRONG_KEYS && { hint: CURRENT_KEYS }),
     ...(isDamage(failure) && { code: 'server-failed', hint: 'Check the log of the leader.' }),
   });
+}
+
+/** The newest minor version of OpenBao whose storage a partial restore was tested with. */
+const NEWEST_TESTED = '2.7.0';
+
+/**
+ * Refuses a later one, which may store its data in another way.
+ * @throws {Failure} `restore-refused`
+ */
+export function requireTestedVersion({ product, version }: Pick<ServerHealth, 'product' | 'version'>): void {
+  if (product === 'vault' || !isOlder(NEWEST_TESTED, minorOf(version))) return;
+  throw new Failure(
+    'restore-refused',
+    `a partial restore writes OpenBao's storage, and was not tested with that of version ${version}`,
+    { hint: 'Upgrade openbao-operator. recover and a whole restore work with any version.' },
+  );
 }
 
 function requireSameProgram(

@@ -81,8 +81,7 @@ async function readKey(target: ItemTarget, name: string): Promise<LiveKey | unde
 
 async function compareLive(pair: Pair): Promise<KeyComparison> {
   const { key, live } = pair;
-  if (key.type !== undefined && key.type !== live.type)
-    return taken(`The live key has the type ${live.type}, and the backup's ${key.type}.`);
+  if (key.type !== live.type) return taken(`The live key has the type ${live.type}, and the backup's ${key.type}.`);
   const usable = key.versions.filter(
     ({ number }) => number >= live.min_decryption_version && number <= live.latest_version,
   );
@@ -160,7 +159,7 @@ function describeDisabled({ target, name }: Pair, disabled: readonly KeyVersion[
   return [`The live key does not allow ${describeVersions(disabled)} now. To allow that: ${command}`];
 }
 
-function describeKey({ type = 'unknown type', versions }: StoredTransitKey): string {
+function describeKey({ type, versions }: StoredTransitKey): string {
   const latest = describeTime(versions.at(-1)?.created ?? 0);
   return `${type}, ${describeVersions(versions)}, ${versions.length > 1 ? 'last rotated' : 'created'} ${latest}`;
 }

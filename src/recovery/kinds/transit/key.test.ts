@@ -149,7 +149,9 @@ describe('a transit key that is written', () => {
 
   test.each([
     [{ type: 11 }, 'vault', 'its type, xchacha20-poly1305, does not exist in Vault'],
-    [{ type: 12, ...ofVault }, 'openbao', 'its type, number 12, does not exist in OpenBao'],
+    [{ type: 12, ...ofVault }, 'openbao', 'its type has the unknown number 12'],
+    [{ type: 15 }, 'openbao', 'its type has the unknown number 15'],
+    [{ type: 12 }, 'openbao', 'its type, mldsa-44, does not exist in OpenBao 2.4.0'],
   ] as const)('is refused with %j by %s, which would take it for another type', async (type, server, message) => {
     await expect(restore({ 'policy/app': policy([1, 2, 3], type) }, server)).rejects.toThrow(message);
   });

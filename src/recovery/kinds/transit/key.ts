@@ -4,12 +4,13 @@ import { parseJson } from '../../../base/json.ts';
 import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
 import { readHealth } from '../../live/identity.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
-import { isEmptyFolder } from '../../live/requests.ts';
-import type { ItemKind } from '../kind.ts';
+import { isEmptyFolder, requestServer } from '../../live/requests.ts';
+import type { ItemKind, ItemTarget } from '../kind.ts';
 import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
 import { textOf } from '../stored-text.ts';
 import { compareKey, compareRestored } from './compare.ts';
-import { apiFields, type Entries, entriesSchema, parseKey, restorable } from './stored.ts';
+import { apiFields, type Entries, entriesSchema, isMlDsa, parseKey, restorable } from './stored.ts';
+import { findUnusableKeys } from './trial.ts';
 
 const POLICY = 'policy/';
 
@@ -51,12 +52,24 @@ export const transitKey: ItemKind<Entries> = {
   rights: ({ name }) => [['update', `restore/${name}`]],
   compare: (target, { name, content }) => compareKey(target, name, parseKey(content)),
   write: async (target, { name, content }) => {
-    const { product } = (await readHealth(target.live)) ?? parseKey(content);
-    const backup = restorable(content, product);
+    const key = parseKey(content);
+    const backup = restorable(content, (await readHealth(target.live)) ?? key);
     await requestLive(target, 'POST', `restore/${name}`, { backup }).catch(explainRefusal);
+    if (isMlDsa(key.type)) await reloadEngine(target);
   },
   readBack: (target, { name, content }) => compareRestored(target, name, parseKey(content)),
+  defectsOf: (target, items) =>
+    findUnusableKeys(
+      target,
+      items.map(({ name, content }) => ({ name, key: parseKey(content) })),
+    ),
 };
+
+/** OpenBao 2.7 keeps a restored ML-DSA key in memory without its signer, and panics at each signature. */
+async function reloadEngine({ live, namespace, mount }: ItemTarget): Promise<void> {
+  const body = { mounts: [mount] };
+  await requestServer(live, 'POST', `${namespace}sys/plugins/reload/backend`, { body }).catch(ignoreForbidden);
+}
 
 const configSchema = z.object({ disable_upsert: z.boolean() });
 

@@ -9,6 +9,7 @@ import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts'
 import { Failure } from '../../../base/failure.ts';
 import { parseExactJson, parseJson } from '../../../base/json.ts';
 import { mapValues } from '../../../base/map-values.ts';
+import { isOlder } from '../../../base/version.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
 
 /**
@@ -20,6 +21,7 @@ export const entriesSchema = z.object({ policy: z.string(), archive: z.string() 
 export type Entries = z.output<typeof entriesSchema>;
 
 type Product = ServerHealth['product'];
+type LiveProgram = { readonly product: Product; readonly version?: string };
 
 const versionSchema = z.object({
   key: z.string().nullish(),
@@ -65,9 +67,17 @@ const COMMON_TYPES = [
   ...['chacha20-poly1305', 'ecdsa-p384', 'ecdsa-p521', 'aes128-gcm96', 'rsa-3072'],
 ];
 const TYPES: Readonly<Record<Product, readonly string[]>> = {
-  openbao: [...COMMON_TYPES, 'hmac', 'xchacha20-poly1305'],
+  openbao: [...COMMON_TYPES, 'hmac', 'xchacha20-poly1305', 'mldsa-44', 'mldsa-65', 'mldsa-87'],
   vault: [...COMMON_TYPES, 'managed_key', 'hmac'],
 };
+
+/** The first version of OpenBao with ML-DSA. */
+const WITH_ML_DSA = '2.7.0';
+
+/** Whether a type is one of ML-DSA. */
+export function isMlDsa(type: string): boolean {
+  return type.startsWith('mldsa-');
+}
 
 /** An archive that was never trimmed begins with this, in the place of version 0. */
 const NO_VERSION = {};
@@ -86,8 +96,10 @@ export interface KeyVersion {
 
 /** A key with all versions that were not trimmed. */
 export interface StoredTransitKey {
-  /** As in the API; undefined for a type that is newer than this program, or of Vault Enterprise. */
-  readonly type: string | undefined;
+  /** As in the API. */
+  readonly type: string;
+  /** Whether its latest version is only the public half of a key. */
+  readonly isPublic: boolean;
   /** The server that has stored it. */
   readonly product: Product;
   /** The oldest first. */
@@ -161,8 +173,12 @@ export function parseKey(entries: Entries): StoredTransitKey {
       hmacKey: hmacKey ? Buffer.from(hmacKey, 'base64') : undefined,
     };
   });
+  if (type === undefined)
+    throw new UnreadableEntry(`its type has the unknown number ${policy.type}, so only a restore brings it back`);
+  const latest = policy.keys[policy.latest_version];
   return {
     type,
+    isPublic: !(latest?.key ?? latest?.ec_d ?? latest?.rsa_key),
     product: productOf(policy),
     versions,
     minDecryptionVersion: policy.min_decryption_version,
@@ -210,10 +226,10 @@ function versionsOf(policy: Policy, archiveText: string): Map<number, StoredVers
  * The parameter `backup` of the endpoint `restore`, for entries that {@link parseKey} accepts. The archive is put
  * together again: a server would accept one that lacks versions, and lose them when `min_decryption_version` is next
  * raised.
- * @param product that of the live server
- * @throws {Failure} `config` if that product does not have the type of the key
+ * @param server the live one
+ * @throws {Failure} `config` if it does not have the type of the key
  */
-export function restorable(entries: Entries, product: Product): string {
+export function restorable(entries: Entries, server: LiveProgram): string {
   const policy = policyOf(entries);
   const exact = valuesSchema.parse(parseExactJson(entries.policy));
   const usable = valuesSchema.parse(exact.keys);
@@ -223,7 +239,7 @@ export function restorable(entries: Entries, product: Product): string {
     offset + index === 0 ? NO_VERSION : (usable[offset + index] ?? archived[index]),
   );
   const changed = {
-    type: typeNumberIn(product, policy),
+    type: typeNumberIn(server, policy),
     archive_version: latest,
     archive_min_version: offset,
   };
@@ -235,13 +251,17 @@ export function restorable(entries: Entries, product: Product): string {
  * The number under which a product stores the type of a key. A server takes any number: OpenBao would use an HMAC key
  * of Vault as a key for XChaCha20.
  */
-function typeNumberIn(product: Product, policy: Policy): number {
-  if (product === productOf(policy)) return policy.type;
-  const type = typeOf(policy);
-  const number = TYPES[product].indexOf(type ?? '');
-  if (number >= 0) return number;
-  const [from, to] = product === 'vault' ? ['OpenBao', 'Vault'] : ['Vault', 'OpenBao'];
-  throw new Failure('config', `its type, ${type ?? `number ${policy.type}`}, does not exist in ${to}`, {
-    hint: `Recover it into a server of ${from}.`,
+function typeNumberIn({ product, version }: LiveProgram, policy: Policy): number {
+  const type = typeOf(policy) ?? '';
+  const number = TYPES[product].indexOf(type);
+  if (number < 0) {
+    const [from, to] = product === 'vault' ? ['OpenBao', 'Vault'] : ['Vault', 'OpenBao'];
+    throw new Failure('config', `its type, ${type}, does not exist in ${to}`, {
+      hint: `Recover it into a server of ${from}.`,
+    });
+  }
+  if (!isMlDsa(type) || !isOlder(version, WITH_ML_DSA)) return number;
+  throw new Failure('config', `its type, ${type}, does not exist in OpenBao ${version ?? ''}`, {
+    hint: `Recover it into OpenBao ${WITH_ML_DSA} or later.`,
   });
 }

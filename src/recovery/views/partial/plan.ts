@@ -10,6 +10,7 @@ import { describeReplaced, describeResets, describeReturning, describeRevived, d
 import { describePartialWarnings, describeWeakened, leftOutOf } from './warnings.ts';
 
 const HEADING = 'This restores only what is listed. All other data stays as it is.';
+const EXPERIMENTAL = "A partial restore is experimental: it writes OpenBao's storage directly.";
 
 /**
  * A plan, to read before agreeing. Its list can be long, so what is lost or weakened follows it, next to the question.
@@ -33,7 +34,7 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[],
     Undo: ['the current data is backed up first'],
   };
   const body = Object.entries(sections).flatMap(([label, lines]) => section(label, lines.map(printable)));
-  return joinWords([HEADING, '', ...sides, ...body], '\n');
+  return joinWords([HEADING, EXPERIMENTAL, '', ...sides, ...body], '\n');
 }
 
 /** The result for a plan without items. */
