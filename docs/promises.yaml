@@ -233,6 +233,7 @@ CHECKED-3: recover succeeds at the first run through a load balancer or a standb
 WEAKER-1: recover takes content only from a sandbox that knows its fields, and names each field that the live server lacks.
 WEAKER-2: recover leaves each revocation on its CRL, and replaces a setting of the backup's own engine only with --overwrite.
 WEAKER-3: recover compares the tuning of a mount with the backup's, and writes what a mount that was enabled again lacks.
+LOCKED-1: recover, a partial and a whole restore name the returning logins that are locked out, and the printed command lets them in.
 IDS-1: Before it writes roles into another auth method than the backup's, recover names the identities and policies of the old one, and --yes alone ends no restriction of theirs.
 IDS-2: After recover exits with 0, the addresses that a CA has written into certificates lead to their issuer.
 WORKS-1: recover exits with 0 only if the roles and issuers that were named can do their work, and names what it passes over.

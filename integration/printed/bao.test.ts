@@ -147,8 +147,7 @@ testCommands(runnerOf(BAO, type), {
     expect(await inTeam('bao read -field=token_ttl auth/approle/role/app')).toBe('3600');
   },
   async createSecretId(run) {
-    const fill = { METHOD: 'approle', NAME: 'app' };
-    const screen = await run({}, { printedBy: printed.role, fill, env: { BAO_NAMESPACE: 'team' } });
+    const screen = await run({ namespace, mount: 'auth/approle/', name: 'app' }, { printedBy: printed.role });
     await expectAppRoleLogin('app', /secret_id +(\S+)/.exec(screen)?.[1] ?? '');
   },
   async writeAppRole(run) {
@@ -297,6 +296,16 @@ testCommands(runnerOf(BAO, type), {
     await expect(logIn()).rejects.toThrow('permission denied');
     await run({ accessor: await userpassAccessor(), username: 'admin' });
     await logIn();
+  },
+  async unlockRole(run) {
+    const role = 'auth/approle/role/locked';
+    await inTeam(`bao write ${role} token_ttl=1h`);
+    const secretId = await inTeam(`bao write -f -field=secret_id ${role}/secret-id`);
+    for (let tries = 0; tries < 6; tries += 1) await expect(expectAppRoleLogin('locked', 'wrong')).rejects.toThrow();
+    await expect(expectAppRoleLogin('locked', secretId)).rejects.toThrow('permission denied');
+    const accessor = await inTeam('bao read -field=accessor sys/auth/approle');
+    await run({ namespace, mount: 'auth/approle/', name: 'locked', accessor });
+    await expectAppRoleLogin('locked', secretId);
   },
   async allowAllAddresses(run) {
     await succeed('bao write auth/userpass/users/admin token_bound_cidrs=192.0.2.0/24');

@@ -166,6 +166,8 @@ export class OpenBao {
       [/^sys\/config\/state\/sanitized$/, () => found({ listeners: [{ config: { http_read_timeout: '60m' } }] })],
       // No request takes time here, so each list has only the request for it.
       [/^sys\/in-flight-req$/, () => ({ status: 200, body: { own: OWN_LISTING } })],
+      // No auth method here locks anybody out.
+      [/^sys\/locked-users$/, () => found({ by_namespace: [], total: 0 })],
       ...raftRoutes(this.raft, server),
     ];
   }

@@ -22,6 +22,10 @@ interface OfUser {
   readonly mount: string;
   readonly username: string;
 }
+interface OfLockout extends Partial<InNamespace> {
+  readonly accessor: string;
+  readonly username: string;
+}
 interface OfAlias extends InNamespace {
   readonly of: 'entity' | 'group';
   readonly id: string;
@@ -135,7 +139,8 @@ export const BAO = {
   undeleteKey: (key: OfSecret): string =>
     sh`${cli(key)} write -f ${within(key)} ${keyPath(key, 'soft-delete-restore')}`,
   writeAppRole: (given: OfProgram): string => `${cli(given)} write auth/METHOD/role/NAME @FILE`,
-  createSecretId: (given: OfProgram): string => `${cli(given)} write -force auth/METHOD/role/NAME/secret-id`,
+  createSecretId: ({ mount, name, ...where }: OfSecret): string =>
+    sh`${cli(where)} write -force ${within(where)} ${`${mount}role/${name}/secret-id`}`,
 
   setDefaultIssuer: (engine: InNamespace & { readonly mount: string; readonly issuer: string }): string =>
     sh`${cli(engine)} write ${within(engine)}` +
@@ -188,8 +193,13 @@ export const BAO = {
   // The repair of an administrator's login
   copyPolicy: ({ from, to }: { readonly from: string; readonly to: string }): string =>
     sh`bao policy read ${from} | bao policy write ${to} -`,
-  unlockUser: ({ accessor, username }: { readonly accessor: string; readonly username: string }): string =>
-    baoLine('write', '-force', `sys/locked-users/${accessor}/unlock/${username}`),
+  unlockUser: ({ accessor, username, namespace = '', ...given }: OfLockout): string =>
+    sh`${cli(given)} write -force ${within({ namespace })} ` +
+    sh`${`sys/locked-users/${accessor}/unlock/${username}`.replace(/\p{Cc}/gu, '?')}`,
+  /** Unlocks an AppRole role without showing its role ID. */
+  unlockRole: ({ accessor, mount, name, ...where }: OfSecret & { readonly accessor: string }): string =>
+    sh`${cli(where)} write -force ${within(where)} ${`sys/locked-users/${accessor}/unlock/`}` +
+    sh`"$(${cli(where)} read ${within(where)} -field=role_id ${`${mount}role/${name}/role-id`})"`,
   /**
    * Sets a user's password and policy, and refuses an empty password. With an empty one, OpenBao reports success and
    * keeps the old one.

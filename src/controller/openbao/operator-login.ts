@@ -77,6 +77,7 @@ path "sys/storage/raft/snapshot" { capabilities = ["read", "update"] }
 path "sys/storage/raft/snapshot-force" { capabilities = ["update"] }
 path "sys/config/state/sanitized" { capabilities = ["read"] }
 path "sys/in-flight-req" { capabilities = ["read"] }
+path "sys/locked-users" { capabilities = ["read"] }
 path "auth/token/lookup-self" { capabilities = ["read"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }
 path "cubbyhole/*" { capabilities = ["create", "read", "update"] }

@@ -137,7 +137,7 @@ export const EXIT_CODES = exitCodesTopic('backup-executor');
 /** The flags of `restore` that have a page of their own. */
 export const PARTIAL_TOPIC: HelpTopic = {
   name: 'partial',
-  summary: 'restore only what was lost (experimental): --only, --only-missing, --reset',
+  summary: 'experimental: restore only what was lost, with --only or --reset',
   details:
     'With these flags, restore brings back what was lost with its IDs, and keeps all other data. ' +
     'It needs the current seal or unseal keys, and bao or vault for a sandbox. ' +

@@ -138,9 +138,9 @@ export function reportOfPlan(
   };
 }
 
-function limitsAfter({ isOwn, program }: ItemDestination, { sent, written }: ItemWrites): string[] {
+function limitsAfter(destination: ItemDestination, { sent, written }: ItemWrites): string[] {
   const limits = [...sent].flatMap(([item, { state }]) =>
-    written.has(item) ? (item.kind.limitsOf?.(item, { state, isOwn, program }) ?? []) : [],
+    written.has(item) ? (item.kind.limitsOf?.(item, { ...destination, state, isOnly: written.size === 1 }) ?? []) : [],
   );
   return [...new Set(limits.map(printableName))];
 }

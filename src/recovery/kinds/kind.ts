@@ -135,13 +135,13 @@ export interface ItemKind<Content = unknown> {
    */
   createdAt?(content: Content): number | undefined;
   /**
-   * What has not come back with an item that was written, as a sentence for the result.
-   * @param write the state that it had right before, and whether the mount is the backup's own
+   * What has not come back with an item that was written, as sentences for the result.
+   * @param write its mount, the state that it had right before, and whether no other item was written
    */
   limitsOf?(
     item: Item<Content>,
-    write: Pick<ItemComparison, 'state'> & Pick<ItemTarget, 'isOwn' | 'program'>,
-  ): string | undefined;
+    write: Pick<ItemComparison, 'state'> & Omit<ItemTarget, 'live'> & { readonly isOnly: boolean },
+  ): string | readonly string[] | undefined;
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, right before `write`, and after it. */

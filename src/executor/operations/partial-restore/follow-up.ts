@@ -4,6 +4,7 @@ import { cliOf } from '../../../api/product.ts';
 import { STORED, WITH_STATIC_ROLES } from '../../../archive/engine-storage.ts';
 import { keysBelow, type SnapshotInventory } from '../../../merge/inventory.ts';
 import type { MergePlan } from '../../../merge/plan.ts';
+import { type LockedUser, LOCKING_TYPES } from '../../../openbao/locked-users.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
 import { hasStandbyReads } from '../../../openbao/state.ts';
@@ -18,15 +19,21 @@ export function findPartialFollowUp(
   { sides, items }: MergePlan,
   { restoredAt }: EarlierRuns,
   servers: ServerHealth,
+  locked: readonly LockedUser[] | undefined,
 ): FollowUp {
   const { backup, live } = sides;
   const isRestored = (uuid: string): boolean =>
     items.length > 0 ? items.some(({ id }) => id === uuid) : restoredAt?.(uuid) !== undefined;
   const children = live.namespaces.flatMap((namespace) => namespace.children);
+  const methods = [...backup.mounts.values()].filter(
+    ({ table, row }) => table === 'auth' && LOCKING_TYPES.includes(row.type) && isRestored(row.uuid),
+  );
+  const ofMethods = locked?.filter(({ accessor }) => methods.some(({ row }) => row.accessor === accessor));
   return {
     program: cliOf(servers.product),
     hasReadingStandbys: hasStandbyReads(servers) && live.survey.archive.members.length > 1,
     sealableNamespaces: children.flatMap(({ closed, path }) => (closed === 'OwnSeal' ? path : [])).sort(),
+    lockedUsers: methods.length === 0 ? [] : (ofMethods ?? 'Unnamed'),
     staticRoles: staticRolesIn(backup, isRestored),
   };
 }

@@ -10,6 +10,7 @@ import type { SnapshotInventory } from '../../../merge/inventory.ts';
 import { type MergedSnapshot, mergeSnapshots } from '../../../merge/merged-snapshot.ts';
 import { type MergePlan, planMerge } from '../../../merge/plan.ts';
 import { type RestoredEngine, restoredEngines } from '../../../merge/restored-engines.ts';
+import { readLockedUsers } from '../../../openbao/locked-users.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import { checkRestorePolicy } from '../../../openbao/restore.ts';
 import { readRunningRequests } from '../../../openbao/running-requests.ts';
@@ -83,7 +84,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const planned = await mergeWith(input, { backup, earlier }, fresh, { isRehearsed: false });
   const { merge, snapshot } = planned;
   const { items } = merge;
-  const followUp = findPartialFollowUp(merge, earlier, servers);
+  const followUp = findPartialFollowUp(merge, earlier, servers, await readLockedUsers(leader, { token, signal }));
   const plan: PartialPlan = {
     ...planOf(input, planned),
     newer: findNewerBackups(earlier.catalogue, backup.inventory, items),

@@ -1,6 +1,7 @@
 /** What stops working with a restore, whole or partial, until a person does something. */
 import { firstNames } from '../../../base/first-names.ts';
 import { printable } from '../../../base/layout.ts';
+import { LOCKED_USERS_PATH, type LockedUser } from '../../../openbao/locked-users.ts';
 import { BAO } from '../../../printed/bao.ts';
 
 /** A static role of a database or LDAP engine. */
@@ -18,6 +19,8 @@ export interface FollowUp {
   /** The paths of the namespaces with a seal of their own. */
   readonly sealableNamespaces: readonly string[] | 'Unnamed';
   readonly staticRoles: readonly StaticRole[] | 'Unnamed';
+  /** Who was locked out before the restore, at an auth method that it brings back. */
+  readonly lockedUsers: readonly LockedUser[] | 'Unnamed';
   /** Whether the leases and passwords of other systems are those of the backup. */
   readonly reachesOutside?: boolean;
 }
@@ -34,6 +37,7 @@ export function describeFollowUp(followUp: FollowUp, { isOfJob }: { readonly isO
   const most = isOfJob ? 2 : 30;
   const steps = [
     ...reopenNamespaces(followUp, most),
+    ...unlockUsers(followUp, most, isOfJob),
     ...renewCredentials(followUp),
     ...rotateStaticRoles(followUp, most),
   ];
@@ -47,6 +51,24 @@ function reopenNamespaces({ sealableNamespaces: all }: FollowUp, most: number): 
   if (all === 'Unnamed') return [step('each namespace with its own seal', 'NAMESPACE/')];
   const others = all.length > most ? [`Do the same for ${firstNames(all.slice(most), most)}.`] : [];
   return [...all.slice(0, most).map((path) => step(path, path)), ...others];
+}
+
+/** @param hidesRoleIds the report of a Job goes into a status, which more people may read than a role ID */
+function unlockUsers({ lockedUsers: all, program }: FollowUp, most: number, hidesRoleIds: boolean): string[] {
+  if (all === 'Unnamed') {
+    const command = BAO.unlockUser({ program, accessor: 'ACCESSOR', username: 'NAME' });
+    return [
+      `Whoever has retried a login may be locked out, and ${LOCKED_USERS_PATH} could not be read. ` +
+        `To unlock: ${command}`,
+    ];
+  }
+  const steps = all.slice(0, most).map((user) => {
+    const isRole = user.accessor.startsWith('auth_approle_');
+    const command = BAO.unlockUser({ ...user, program, ...(isRole && hidesRoleIds && { username: 'ROLE-ID' }) });
+    return `${isRole ? 'An AppRole role' : `The user ${user.username}`} is locked out. To unlock: ${command}`;
+  });
+  const rest = `${all.length - most} more are locked out, by default for 15 minutes. Restarting the leader ends that.`;
+  return all.length > most ? [...steps, rest] : steps;
 }
 
 function renewCredentials({ reachesOutside }: FollowUp): string[] {

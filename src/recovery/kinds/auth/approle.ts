@@ -2,8 +2,10 @@
 import { ROLES } from '../../../archive/lasting-entries.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
+import { LOCKED_USERS_PATH, readLockedUsers } from '../../../openbao/locked-users.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
 import { BAO } from '../../../printed/bao.ts';
+import type { Defect } from '../../common/cautions.ts';
 import { differingFields, withoutFields } from '../../common/fields.ts';
 import type { Item, ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
@@ -11,7 +13,7 @@ import { requestLive } from '../requests.ts';
 import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 import { cautionsOfMethod } from './dependents.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
-import { cautionsOfPolicies } from './role-policies.ts';
+import { cautionsOfPolicies, defectsOfPolicies } from './role-policies.ts';
 
 const ROLE_ID = '/role-id';
 /**
@@ -62,16 +64,39 @@ function explainRoleId(error: unknown, target: ItemTarget, name: string): never 
   });
 }
 
+/** The roles whose clients have retried with an old secret ID. A lockout refuses a new secret ID too. */
+async function findLockedRoles(target: ItemTarget, items: readonly Item<Values>[]): Promise<Defect[]> {
+  const { live, namespace, there } = target;
+  const locked = await readLockedUsers(live.node, { ...live, namespace });
+  const accessor = there?.accessor ?? 'ACCESSOR';
+  if (locked === undefined) {
+    return [
+      { text: `not checked whether a role is locked out: ${LOCKED_USERS_PATH} could not be read`, isUnchecked: true },
+    ];
+  }
+  const roleIds = new Set(locked.flatMap((each) => (each.accessor === accessor ? each.username : [])));
+  return items
+    .filter(({ content }) => roleIds.has(String(content['role_id'])))
+    .map(({ name }) => ({
+      text: `the role ${name} is locked out after failed logins`,
+      hint: `Give its clients a new secret ID, and then unlock it: ${BAO.unlockRole({ ...target, accessor, name })}`,
+    }));
+}
+
 /** Roles for machines that log in with a role ID and a secret ID. */
 export const appRole: ItemKind<Values> = {
   ...AUTH_ROLE,
   noun: ['AppRole role', 'AppRole roles'],
   types: ['auth/approle'],
   parts: [ROLE_ID],
-  limitsOf: ({ content }, { state, program }) =>
-    state === 'missing' && content['bind_secret_id'] !== false
-      ? `Secret IDs do not come back with a deleted role. Create new ones with: ${BAO.createSecretId({ program })}`
-      : undefined,
+  limitsOf: ({ name: own, content }, { state, isOnly, ...target }) => {
+    if (state !== 'missing' || content['bind_secret_id'] === false) return undefined;
+    const role = { ...target, name: isOnly ? own : 'NAME', accessor: target.there?.accessor ?? 'ACCESSOR' };
+    return [
+      `Secret IDs do not come back with a deleted role. Create new ones with: ${BAO.createSecretId(role)}`,
+      `A client that retries with an old one locks the role out. Once it has a new one: ${BAO.unlockRole(role)}`,
+    ];
+  },
   list: (source) => listRoles(source, storedSettings),
   read: async (source, name) => {
     const role = {
@@ -88,6 +113,10 @@ export const appRole: ItemKind<Values> = {
     const ofMethod = await cautionsOfMethod(target, (alias) => roleIds.has(alias));
     return [...ofMethod, ...(await cautionsOfPolicies(target, items))];
   },
+  defectsOf: async (target, items) => [
+    ...(await defectsOfPolicies(target, items)),
+    ...(await findLockedRoles(target, items)),
+  ],
   write: async (target, item, { found }) => {
     const { name, content } = item;
     const leftOut = [...((await isBesideOriginal(target, item)) ? ['role_id'] : []), ...(found ? [FIXED] : [])];

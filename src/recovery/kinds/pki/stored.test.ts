@@ -132,7 +132,10 @@ describe('a CA in a backup', () => {
         last_complete_number_map: { c: next - 2 },
       };
       const source = engine({ 'config/issuer/i': ISSUER, 'config/key/k': KEY, 'crls/config': numbers });
-      return crl.limitsOf?.({ name: 'root/crl', content: await crl.read(source, 'root/crl') }, { state: 'missing' });
+      return crl.limitsOf?.(
+        { name: 'root/crl', content: await crl.read(source, 'root/crl') },
+        { ...source, state: 'missing', isOnly: true },
+      );
     };
 
     expect(await limitWith(20_002)).toBeUndefined();
