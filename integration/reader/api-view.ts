@@ -23,6 +23,7 @@ export function asTheApiShows(backup: OpenedBackup, server: ServerHealth): Opene
     has: backup.has.bind(backup),
     readPlain: backup.readPlain.bind(backup),
     storage: backup.storage.bind(backup),
+    serverEntries: backup.serverEntries.bind(backup),
     config: async (engine) => withFieldsOf(server, await backup.config(engine)),
     metadata: async (secret) => {
       const metadata = await backup.metadata(secret);

@@ -18,6 +18,8 @@ const sourceSchema = z.object({
   backup: z.string(),
   /** The version that has the values there. */
   version: z.int().optional(),
+  /** Where that backup has the values, if their mount was moved afterwards, and is gone now. */
+  path: z.string().optional(),
   /** Set if a restore has discarded the data of that backup. */
   isDiscarded: z.boolean().optional(),
 });

@@ -21,6 +21,9 @@ export const OTHER_ENGINES = 'data of other engines';
 /** The category of the private keys of such engines, by the paths at which they are stored. */
 export const SSH_AND_TOTP_KEYS = 'keys of other engines';
 
+/** The category of token roles, workflows, plugins, and the settings of MFA, OIDC and external keys. */
+export const SERVER_OBJECTS = 'other objects';
+
 const names = z.array(z.string());
 const differenceSchema = z.object({ added: names, removed: names, changed: names });
 const comparedSchema = z.object({

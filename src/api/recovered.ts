@@ -51,6 +51,8 @@ export const originSchema = z.object({
   moved: z.array(z.string()).readonly().optional(),
   /** The engine's path in the first backup of `moved`, if that is in the same namespace. */
   movedTo: z.string().optional(),
+  /** The path of the engine itself there, if a newer backup no longer has that engine. */
+  goneEngine: z.string().optional(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
   /** With `rolledBackTo`: whether the search has ruled out that restored backup. */

@@ -102,6 +102,11 @@ export interface OpenedBackup extends MountTables {
    */
   storage(namespace: string, table: TableName, path: string): Promise<MountStorage>;
   /**
+   * The entries in a folder of the server's own, by their keys relative to it. Only a scope without a path has them.
+   * @param folder that of one of `COMPARED_KINDS`, relative to the namespace
+   */
+  serverEntries(namespace: string, folder: string): Promise<MountStorage>;
+  /**
    * The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this.
    */
   readonly readApi?: (path: string, method?: 'GET' | 'LIST') => Promise<Values | undefined>;

@@ -3,8 +3,8 @@
  * plan, or a setting, or on the list of what does not matter. Any other is named by its key, so it cannot go unseen.
  */
 import { STORED } from '../archive/engine-storage.ts';
+import { MFA_KEYS, OIDC_PUBLIC_KEYS } from '../archive/single-entries.ts';
 import { isCoreEntry } from '../reader/namespace-storage.ts';
-import { MFA_KEYS, OIDC_PUBLIC_KEYS } from './single-entries.ts';
 
 /** The entries that a cluster may lack, as beginnings of keys that are relative to a namespace. */
 const DO_NOT_MATTER: readonly string[] = [

@@ -1,10 +1,9 @@
 /** Lists what a namespace has of the server's own, in the terms of the API. */
 import type { PartialKind } from '../api/partial-restore.ts';
-import { bytesField } from '../archive/protobuf.ts';
+import { nameSingle, SINGLE_KINDS, type SingleKind } from '../archive/single-entries.ts';
 import { decodeKeyPart } from '../reader/namespace-storage.ts';
 import { identityFolderOf, keysBelow, type PlacedNamespace, type SnapshotInventory } from './inventory.ts';
 import { IDENTITY_SETTING_PATHS, isPartOfOther, SERVER_SETTING_PATHS } from './own-entries.ts';
-import { SINGLE_KINDS, type SingleKind } from './single-entries.ts';
 
 /** An object of one entry. */
 export interface OwnObject {
@@ -25,13 +24,10 @@ const folderOf = (namespace: PlacedNamespace, { isInIdentityStore, folder }: Sin
 
 /** The objects of one kind. */
 export function singlesOf(side: SnapshotInventory, namespace: PlacedNamespace, where: SingleKind): Single[] {
-  const { kind, nameField } = where;
   const folder = folderOf(namespace, where);
   return keysBelow(namespace, folder).map((key) => {
-    const name = nameField
-      ? String(bytesField(side.plaintext(key), nameField))
-      : decodeKeyPart(key.slice(folder.length));
-    return { kind, key, name, path: namespace.path + where.path + (where.pathOf?.(name) ?? name) };
+    const { name, path } = nameSingle(where, decodeKeyPart(key.slice(folder.length)), () => side.plaintext(key));
+    return { kind: where.kind, key, name, path: namespace.path + path };
   });
 }
 

@@ -1,8 +1,8 @@
 /** An external key works only with its mapping and the connection of that, so these come back with what needs them. */
+import { EXTERNAL_KEY_CONFIGS, EXTERNAL_KEY_MAPPINGS } from '../archive/single-entries.ts';
 import type { Draft } from './draft.ts';
 import type { PlacedNamespace } from './inventory.ts';
 import { type Single, singlesOf } from './own-objects.ts';
-import { EXTERNAL_KEY_CONFIGS, EXTERNAL_KEY_MAPPINGS } from './single-entries.ts';
 import { storedFieldsIn } from './stored-fields.ts';
 
 /**

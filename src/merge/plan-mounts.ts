@@ -3,11 +3,11 @@ import { isExternalMount } from '../api/external-mount.ts';
 import type { PartialItem } from '../api/partial-restore.ts';
 import { STORED } from '../archive/engine-storage.ts';
 import { isBuiltIn } from '../archive/lasting-entries.ts';
+import { PLUGIN_CATALOG } from '../archive/single-entries.ts';
 import { decodeKeyPart, encodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft, Newcomer } from './draft.ts';
 import { keysBelow, type PlacedMount, type PlacedNamespace, type SnapshotInventory } from './inventory.ts';
 import { COUNTED_FOLDERS, MOUNT_PARTS } from './parts.ts';
-import { PLUGIN_CATALOG } from './single-entries.ts';
 import { storedFieldsIn } from './stored-fields.ts';
 
 /** Whether every namespace has this mount. */

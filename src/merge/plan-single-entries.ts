@@ -1,8 +1,8 @@
 /** Decides about the policies, and the other objects of one entry each. */
+import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS } from '../archive/single-entries.ts';
 import type { Draft } from './draft.ts';
 import { identityFolderOf, keysBelow, type MergeSides, type PlacedNamespace } from './inventory.ts';
 import { type Single, singlesOf } from './own-objects.ts';
-import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS } from './single-entries.ts';
 import { storedFieldsIn } from './stored-fields.ts';
 
 /** What comes back without being named. */

@@ -92,11 +92,10 @@ function planLost(draft: Draft, lost: PlacedNamespace, parent: MergeSides<Placed
  */
 function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedNamespace): void {
   const { path, uuid, closed, isLocked, storage } = namespace;
-  if (closed === 'BeingDeleted') {
-    draft.passOver({ path, reason: 'HalfDeletedInBackup' });
+  if (closed !== undefined) {
+    draft.passOver({ path, reason: closed === 'OwnSeal' ? closed : 'HalfDeletedInBackup' });
     return;
   }
-  if (closed === 'OwnSeal') return void draft.obstacles.push({ path, reason: closed });
   if (isLocked) draft.locked.push(path);
   draft.list({ kind: 'namespace', path, id: uuid });
   draft.copy(`${parent.storage.prefix}core/namespaces/${uuid}`);

@@ -155,6 +155,15 @@ export class CollectedBackup implements OpenedBackup {
     });
   }
 
+  /** See {@link OpenedBackup}. */
+  serverEntries(namespace: string, folder: string): Promise<MountStorage> {
+    return Promise.try(() => {
+      if (!this.#collector.hasServerEntries) throw outsideScope('an object of the server');
+      const entries = this.#storage(namespace).plaintextsIn(folder);
+      return { keys: [...entries.keys()], read: (key) => Promise.resolve(entries.get(key)) };
+    });
+  }
+
   #storage(namespace: string): NamespaceStorage {
     return this.#collector.storage(namespace === '' ? '' : prefixOf(this.#child(namespace)));
   }

@@ -9,7 +9,7 @@ import { Keyring, type Keys } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { KvSelection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
-import { isCoreEntry, isLastingAuthEntry, isPolicy, NamespaceStorage } from './namespace-storage.ts';
+import { isComparedEntry, isCoreEntry, isLastingAuthEntry, isPolicy, NamespaceStorage } from './namespace-storage.ts';
 import { OtherEngine } from './other-engine.ts';
 import { requireSignedSums } from './signed-sums.ts';
 import type { StoredMount } from './tables.ts';
@@ -26,7 +26,7 @@ const MAX_HELD_MIB = 1_024;
  * The beginning of a key: its namespace unless that is the root, and its folder if that can be large. Such a folder is
  * that of a secrets engine, whose UUID is the last group, or has logins, leases or tokens.
  */
-const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|token)\/)?/;
+const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|token\/(?:id|accessor|parent))\/)?/;
 
 /**
  * Keeps those entries of a snapshot that a scope needs. A fault of one engine or namespace matters only if that is read
@@ -66,6 +66,11 @@ export class Collector {
   /** Whether the scope has the policies of a namespace. @param prefix the beginning of its keys */
   hasPoliciesOf(prefix: string): boolean {
     return this.#hasAllPolicies || this.#withOtherEngines.has(prefix);
+  }
+
+  /** Whether the scope has the entries of `COMPARED_KINDS`. */
+  get hasServerEntries(): boolean {
+    return !('path' in this.#scope);
   }
 
   /** Takes the next entry. */
@@ -127,7 +132,9 @@ export class Collector {
   #addToNamespace(key: string, value: Buffer): void {
     const [, namespace = ''] = PLACE.exec(key) ?? [];
     const relative = key.slice(namespace.length);
-    if (isCoreEntry(relative) || (isPolicy(relative) && this.hasPoliciesOf(namespace)) || isLastingAuthEntry(relative))
+    const isCompared = this.hasServerEntries && isComparedEntry(relative);
+    const isOfPolicies = isPolicy(relative) && this.hasPoliciesOf(namespace);
+    if (isCoreEntry(relative) || isOfPolicies || isLastingAuthEntry(relative) || isCompared)
       this.storage(namespace).entries.set(relative, this.#hold(value));
   }
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type PolicySettings, policySettingsIn } from '../api/policy-settings.ts';
 import { isLastingEntry } from '../archive/lasting-entries.ts';
+import { COMPARED_KINDS } from '../archive/single-entries.ts';
 import { parseJson } from '../base/json.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
@@ -42,6 +43,11 @@ export function isCoreEntry(key: string): boolean {
 /** Whether an entry is a policy. @param key relative to the namespace */
 export function isPolicy(key: string): boolean {
   return key.startsWith(POLICY_FOLDERS.acl) || key.startsWith(POLICY_FOLDERS.password);
+}
+
+/** Whether an entry is an object of the server's own that a comparison lists. @param key relative to the namespace */
+export function isComparedEntry(key: string): boolean {
+  return COMPARED_KINDS.some(({ folder, isInIdentityStore }) => !isInIdentityStore && key.startsWith(folder));
 }
 
 /** Whether an entry is one that lasts of an auth method. @param key relative to the namespace */
@@ -163,6 +169,16 @@ export class NamespaceStorage {
     const folder = `auth/${mount.uuid}/`;
     const roles = this.#below(folder.slice(0, -1)).map(([key, value]) => [key.slice(folder.length), value] as const);
     return { prefix: this.prefix + folder, entries: new Map(roles), keyring: this.#keyring() };
+  }
+
+  /** The plaintexts of the entries in a folder, by their keys relative to it. Undefined for one that is damaged. */
+  plaintextsIn(folder: string): Map<string, Buffer | undefined> {
+    return new Map(
+      this.#below(folder.slice(0, -1)).map(([key, value]) => [
+        decodeKeyPart(key.slice(folder.length)),
+        this.#keyring().decrypt(this.prefix + key, value),
+      ]),
+    );
   }
 
   #aclPolicy(name: string): z.output<typeof aclPolicySchema> | undefined {

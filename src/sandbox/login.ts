@@ -42,14 +42,15 @@ export async function rawFolderOf(
   mount: { readonly namespace: string; readonly table: string; readonly uuid: string | undefined },
 ): Promise<string> {
   const { namespace, table, uuid = '' } = mount;
-  return `sys/raw/${await prefixOf(request, namespace)}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
+  return `${await rawRootOf(request, namespace)}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
 }
 
 const namespaceSchema = z.object({ data: z.object({ uuid: z.string() }) });
 
-async function prefixOf(request: Request, namespace: string): Promise<string> {
-  if (namespace === '') return '';
+/** The folder of `sys/raw` that has the entries of a namespace. */
+export async function rawRootOf(request: Request, namespace: string): Promise<string> {
+  if (namespace === '') return 'sys/raw/';
   const segments = namespace.split('/').slice(0, -1);
   const path = [...segments.slice(0, -1), 'sys/namespaces', ...segments.slice(-1)].join('/');
-  return `namespaces/${namespaceSchema.parse(await request('GET', path)).data.uuid}/`;
+  return `sys/raw/namespaces/${namespaceSchema.parse(await request('GET', path)).data.uuid}/`;
 }

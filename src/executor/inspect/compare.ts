@@ -1,5 +1,11 @@
 /** The difference between the contents of two backups. */
-import { type Compared, type DifferencePart, OTHER_ENGINES, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
+import {
+  type Compared,
+  type DifferencePart,
+  OTHER_ENGINES,
+  SERVER_OBJECTS,
+  SSH_AND_TOTP_KEYS,
+} from '../../api/difference.ts';
 import { ITEM_KINDS } from '../../recovery/kinds/kinds.ts';
 import type { Contents, ListedPart } from './contents.ts';
 import { findNamedLosses } from './find-losses.ts';
@@ -60,7 +66,8 @@ function compareItems(older: Contents, newer: Contents, isCompared: (name: strin
   const none = new Map<string, string>();
   const differences = [
     ...ITEM_KINDS.map(({ noun }) => noun[1]),
-    ...Object.keys(IDENTITY_CATEGORIES),
+    ...IDENTITY_CATEGORIES,
+    SERVER_OBJECTS,
     SSH_AND_TOTP_KEYS,
     OTHER_ENGINES,
   ].map((category) => {

@@ -1,6 +1,6 @@
 /** Lists all names in a backup, for a comparison. */
 import { hash } from 'node:crypto';
-import { type DifferencePart, OTHER_ENGINES, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
+import { type DifferencePart, OTHER_ENGINES, SERVER_OBJECTS, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { beforePlaceholder, PRIVATE_KEYS } from '../../archive/engine-storage.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
@@ -19,7 +19,8 @@ import { transitKey } from '../../recovery/kinds/transit/key.ts';
 import { changedSettings } from '../../recovery/kv/settings.ts';
 import { namespaceIdOf } from './all-mounts.ts';
 import { readIdentityNames } from './identities.ts';
-import { listItems, mountIn, type MountInBackup } from './items.ts';
+import { itemsIn, itemSourceOf, mountIn, type MountInBackup } from './items.ts';
+import { readServerObjects } from './server-objects.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** The categories of a comparison that are lists of names. The others are derived from the histories of secrets. */
@@ -40,6 +41,8 @@ export interface Contents extends Readonly<Record<ListedPart, Map<string, string
   readonly namespaceIds: Map<string, string | undefined>;
   /** The fields of transit keys, by their paths. */
   readonly transitKeys: Map<string, Values>;
+  /** The paths of the keys that `recover` refuses, such as external ones. */
+  readonly unrecoverable: Set<string>;
   /** The keys of the entries of each engine that no kind knows, by its path. */
   readonly storedKeys: Map<string, ReadonlySet<string>>;
   /** Namespaces that cannot be read, with the reason. */
@@ -72,6 +75,7 @@ export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
     mounts: new Map<string, MountInBackup>(),
     namespaceIds: new Map<string, string | undefined>(),
     transitKeys: new Map<string, Values>(),
+    unrecoverable: new Set<string>(),
     storedKeys: new Map<string, ReadonlySet<string>>(),
     skipped: new Map<string, string>(),
     unreadable: new Set<string>(),
@@ -123,6 +127,7 @@ async function addMount(backup: OpenedBackup, mount: MountInBackup, found: Conte
     if (mount.type === 'identity') {
       for (const { category, path, id } of await readIdentityNames(backup, mount.namespace))
         addItem(found, category, path, id);
+      for (const path of await readServerObjects(backup, mount.namespace)) addItem(found, SERVER_OBJECTS, path, '');
     } else if (!isBuiltIn(mount.entry) && !isKv(mount.entry)) await addItems(backup, mount, found);
   } catch (error) {
     if (!(error instanceof UnreadableEntry)) throw error;
@@ -136,11 +141,8 @@ function addItem({ items }: Contents, category: string, path: string, value: unk
 
 async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Contents): Promise<void> {
   const prefix = mount.namespace + mount.mount;
-  for (const item of await listItems(backup, mount)) {
-    addItem(found, item.kind.noun[1], prefix + pathInMount(item), item.fields);
-    if (item.kind === transitKey) found.transitKeys.set(prefix + pathInMount(item), item.fields);
-  }
-  if (mount.table === 'auth' || kindsOf(mount.type).length > 0) return;
+  if (kindsOf(mount.type).length > 0) return addKnownItems(backup, mount, found);
+  if (mount.table === 'auth') return;
   const digests = await digestsOf(await backup.storage(mount.namespace, 'mounts', mount.path));
   addItem(found, OTHER_ENGINES, prefix, digests);
   found.storedKeys.set(prefix, new Set(digests.map(([key]) => key)));
@@ -150,6 +152,21 @@ async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Conte
   for (const [key, digest] of digests)
     if (patterns.some((each) => key.startsWith(beforePlaceholder(each))))
       addItem(found, SSH_AND_TOTP_KEYS, prefix + key, digest);
+}
+
+async function addKnownItems(backup: OpenedBackup, mount: MountInBackup, found: Contents): Promise<void> {
+  const source = await itemSourceOf(backup, mount);
+  for (const item of await itemsIn(source, mount)) {
+    const { kind, name, fields } = item;
+    const path = mount.namespace + mount.mount + pathInMount(item);
+    addItem(found, kind.noun[1], path, fields);
+    if (kind === transitKey) found.transitKeys.set(path, fields);
+    if (kind.hasPrivateKeys !== true) continue;
+    await kind.read(source, name).catch((error: unknown) => {
+      if (!(error instanceof UnreadableEntry)) throw error;
+      found.unrecoverable.add(path);
+    });
+  }
 }
 
 async function digestsOf(storage: MountStorage): Promise<[key: string, digest: string][]> {

@@ -19,7 +19,9 @@ function contentsOf({ mounts = {}, secrets = [], entities = {}, team }: Side): C
   });
   const empty = ['secrets engines', 'auth methods', 'policies', 'password policies', 'histories', 'engineIds'];
   return {
-    ...Object.fromEntries([...empty, 'skipped', 'transitKeys', 'storedKeys'].map((name) => [name, new Map()])),
+    ...Object.fromEntries(
+      [...empty, 'skipped', 'transitKeys', 'storedKeys', 'unrecoverable'].map((name) => [name, new Map()]),
+    ),
     clusterId: 'c',
     unreadable: new Set(),
     mounts: new Map(all),

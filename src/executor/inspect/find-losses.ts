@@ -1,5 +1,5 @@
 /** Turns the names that a later backup lacks into losses: one for each command that brings some of them back. */
-import type { Compared } from '../../api/difference.ts';
+import { type Compared, SERVER_OBJECTS } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { Loss, LostMount } from '../../api/named-loss.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
@@ -29,9 +29,18 @@ export function findNamedLosses(older: Contents, newer: Contents, difference: Di
       const losses = lossesIn(asLostMount(mount, newer), names, { older, newer, difference });
       return losses.map((loss) => ({ ...loss, ...(lostNamespace && { lostNamespace }) }));
     });
+  const objects = difference.items[SERVER_OBJECTS]?.removed ?? [];
   return [
-    ...gone.map((lostNamespace): Loss => ({ kind: 'single', path: lostNamespace.path, lostNamespace })),
+    ...gone.map((lostNamespace): Loss => {
+      const { path } = lostNamespace;
+      // No partial restore takes a namespace with its own seal.
+      return older.skipped.get(path) === 'sealed' ? { kind: 'setting', path } : { kind: 'single', path, lostNamespace };
+    }),
     ...inMounts,
+    ...objects.flatMap((path): Loss[] => {
+      const lostNamespace = namespaces.find((each) => path.startsWith(each.path));
+      return lostNamespace?.state === 'gone' ? [] : [{ kind: 'single', path, ...(lostNamespace && { lostNamespace }) }];
+    }),
   ];
 }
 
@@ -57,7 +66,7 @@ function removedPaths(older: Contents, newer: Contents, { parts, items }: Differ
           .at(-1) ?? '';
       return `${namespace}sys/policies/${type}/${name.slice(namespace.length)}`;
     });
-  const identities = Object.keys(IDENTITY_CATEGORIES).flatMap((category) => {
+  const identities = IDENTITY_CATEGORIES.flatMap((category) => {
     const { removed = [], changed = [] } = items[category] ?? {};
     const ids = new Set(newer.items.get(category)?.values());
     return [...removed, ...changed].filter((path) => !ids.has(older.items.get(category)?.get(path) ?? ''));
@@ -91,6 +100,9 @@ function lossesIn(within: LostMount, names: readonly string[], comparison: Compa
   // Logins need the accessor and the credentials of the original, which no name shows.
   const isOriginalNeeded = whole.kind === 'stored' || within.mount.startsWith('auth/');
   if (within.state === 'gone' || (within.state === 'replaced' && isOriginalNeeded)) return [whole];
+  const prefix = within.namespace + within.mount;
+  const refused = names.find((name) => comparison.older.unrecoverable.has(prefix + name));
+  if (refused !== undefined) return [{ kind: 'stored', path: prefix + refused, within }];
   const parts = [...Map.groupBy(names, (name) => (isKv(within) ? '' : folderOf(name))).values()];
   return [...parts.map((each) => lossAt(within, commonPath(each))), ...lostParts(within, comparison)];
 }

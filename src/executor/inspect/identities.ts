@@ -1,18 +1,19 @@
-/** The entities and groups of a backup. */
+/** The entities, groups and aliases of a backup. */
 import { STORED } from '../../archive/engine-storage.ts';
 import { type OpenedBackup, UnreadableEntry } from '../../archive/opened-backup.ts';
-import { itemsInBucket, textField } from '../../merge/identities/buckets.ts';
-import { IDENTITY_FIELDS, identityPathOf } from '../../merge/identities/fields.ts';
+import { itemsInBucket, type PackedItem, repeatedField, textField } from '../../merge/identities/buckets.ts';
+import { aliasPathOf, aliasSlotOf, IDENTITY_FIELDS, identityPathOf } from '../../merge/identities/fields.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
 
 /** The categories of identities in a comparison. */
-export const IDENTITY_CATEGORIES = { entities: 'Entity', groups: 'Group' } as const;
+export const IDENTITY_CATEGORIES = ['entities', 'groups', 'aliases'] as const;
 
-/** An entity or a group. */
+/** An entity, a group or an alias. */
 export interface NamedIdentity {
-  readonly category: keyof typeof IDENTITY_CATEGORIES;
+  readonly category: (typeof IDENTITY_CATEGORIES)[number];
   /** From the root namespace. */
   readonly path: string;
+  /** For an alias, its place at its owner: no restore brings back an alias that has a successor there. */
   readonly id: string;
 }
 
@@ -23,20 +24,31 @@ export interface NamedIdentity {
 export async function readIdentityNames(backup: OpenedBackup, namespace: string): Promise<NamedIdentity[]> {
   const storage = await backup.storage(namespace, 'mounts', 'identity/');
   const found: NamedIdentity[] = [];
-  for (const category of ['entities', 'groups'] as const) {
-    const family = IDENTITY_CATEGORIES[category];
-    const kind = family === 'Entity' ? 'entity' : 'group';
-    for (const key of storage.keys.filter((each) => each.startsWith(STORED.identity.buckets[family]))) {
-      for (const { id, message } of readBucket(family, key, await storage.read(key))) {
-        const name = textField(message, IDENTITY_FIELDS[kind].name);
-        found.push({ category, id, path: identityPathOf(namespace, kind, name) });
-      }
-    }
+  for (const family of ['Entity', 'Group', 'LocalAliases'] as const) {
+    for (const key of storage.keys.filter((each) => each.startsWith(STORED.identity.buckets[family])))
+      found.push(
+        ...readBucket(family, key, await storage.read(key)).flatMap((item) => namesOf(item, family, namespace)),
+      );
   }
   return found;
 }
 
-function readBucket(family: 'Entity' | 'Group', key: string, plaintext?: Buffer): ReturnType<typeof itemsInBucket> {
+type Family = keyof typeof STORED.identity.buckets;
+
+/** An identity and its aliases. Local aliases are stored apart from their entity. */
+function namesOf({ id, message }: PackedItem, family: Family, namespace: string): NamedIdentity[] {
+  const kind = family === 'Group' ? 'group' : 'entity';
+  const aliases = repeatedField(message, IDENTITY_FIELDS[kind].aliases).map((alias): NamedIdentity => ({
+    category: 'aliases',
+    id: aliasSlotOf(kind, alias),
+    path: aliasPathOf(namespace, kind, alias),
+  }));
+  if (family === 'LocalAliases') return aliases;
+  const path = identityPathOf(namespace, kind, textField(message, IDENTITY_FIELDS[kind].name));
+  return [{ category: kind === 'entity' ? 'entities' : 'groups', id, path }, ...aliases];
+}
+
+function readBucket(family: Family, key: string, plaintext?: Buffer): ReturnType<typeof itemsInBucket> {
   try {
     return plaintext === undefined ? [] : itemsInBucket(family, key, plaintext);
   } catch (error) {

@@ -20,7 +20,7 @@ import { compareNames } from '../../reader/folders.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/common/paths.ts';
 import { readMountRows } from '../../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../../sandbox/login.ts';
-import { sandboxStorage } from './sandbox-storage.ts';
+import { sandboxServerEntries, sandboxStorage } from './sandbox-storage.ts';
 
 /** The namespaces and mounts of a sandbox. */
 export function sandboxTables(sandbox: SandboxLogin): MountTables {
@@ -54,6 +54,12 @@ export function sandboxBackup(
     readPlain: (secret) => readPlain(sandbox, secret).catch(asUnreadable(secret)),
     readVersion: (secret, version, state) => readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
     storage: (namespace, table, path) => readStorage(sandbox, namespace, table, path),
+    serverEntries: (namespace, folder) =>
+      sandboxServerEntries(
+        (method, path, query) => requestSandbox(sandbox, method, path, query && { query }),
+        namespace,
+        folder,
+      ),
     readApi,
   };
 }

@@ -3,7 +3,7 @@ import { isLastingEntry } from '../../archive/lasting-entries.ts';
 import { type MountStorage, type TableName, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../../recovery/common/paths.ts';
-import { rawFolderOf } from '../../sandbox/login.ts';
+import { rawFolderOf, rawRootOf } from '../../sandbox/login.ts';
 
 type Request = (method: string, path: string, query?: Record<string, string>) => Promise<unknown>;
 
@@ -21,11 +21,25 @@ const rawSchema = z.object({ data: z.object({ value: z.base64().nullable() }) })
 /** The lasting entries of a mount, read through `sys/raw`: no other endpoint returns a private key. */
 export async function sandboxStorage(request: Request, mount: SandboxMount): Promise<MountStorage> {
   const { table, path, type } = mount;
-  const root = await rawFolderOf(request, mount);
+  return rawStorage(request, await rawFolderOf(request, mount), path, (key) => isLastingEntry(table, type, key));
+}
+
+/** As `OpenedBackup.serverEntries`. */
+export async function sandboxServerEntries(request: Request, namespace: string, folder: string): Promise<MountStorage> {
+  return rawStorage(request, (await rawRootOf(request, namespace)) + folder, namespace + folder, () => true);
+}
+
+/** @param path names the folder `root` in a failure */
+async function rawStorage(
+  request: Request,
+  root: string,
+  path: string,
+  isWanted: (key: string) => boolean,
+): Promise<MountStorage> {
   const below = async (folder: string): Promise<string[]> => {
     const keys: string[] = [];
     for (const name of keysIn(await request('LIST', root + folder))) {
-      if (!isLastingEntry(table, type, folder + name)) continue;
+      if (!isWanted(folder + name)) continue;
       for (const key of name.endsWith('/') ? await below(folder + name) : [folder + name]) keys.push(key);
     }
     return keys;

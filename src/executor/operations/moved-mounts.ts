@@ -77,6 +77,7 @@ function asIfMoved(backup: OpenedBackup, move: Move): OpenedBackup {
     readPlain: (secret) => backup.readPlain(back(secret)),
     readVersion: (secret, version, state) => backup.readVersion(back(secret), version, state),
     storage: () => backup.storage(from.namespace, from.table, from.path),
+    serverEntries: (_namespace, folder) => backup.serverEntries(from.namespace, folder),
     ...(readApi && { readApi: (path, method) => readApi(apiPathBack(path), method) }),
   };
 }

@@ -3,12 +3,12 @@
  * field: an MFA enforcement that was rewritten for a new auth method shows like a policy with a template.
  */
 import type { LostReference } from '../../api/partial-restore.ts';
+import { MFA_ENFORCEMENTS } from '../../archive/single-entries.ts';
 import { IDENTITY_FIELDS, textsIn } from '../identities/fields.ts';
 import { listIdentities } from '../identities/list.ts';
 import type { SnapshotInventory } from '../inventory.ts';
 import { type OwnObject, ownObjectsOf, readOwnObject, uuidsIn } from '../own-objects.ts';
 import type { MergePlan } from '../plan.ts';
-import { MFA_ENFORCEMENTS } from '../single-entries.ts';
 import type { MergeSources } from '../sources.ts';
 import { storedFieldsIn } from '../stored-fields.ts';
 import { type ReadObject, Restrictions } from './restrictions.ts';

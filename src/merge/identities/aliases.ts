@@ -2,7 +2,7 @@
 import type { Draft } from '../draft.ts';
 import type { PlacedMount, PlacedNamespace } from '../inventory.ts';
 import { textField } from './buckets.ts';
-import { IDENTITY_FIELDS, identityPathOf } from './fields.ts';
+import { aliasPathOf, aliasSlotOf, IDENTITY_FIELDS, identityPathOf } from './fields.ts';
 import type { StrayEntities } from './strays.ts';
 
 const { id: ID, owner: OWNER, accessor: ACCESSOR, name: NAME } = IDENTITY_FIELDS.alias;
@@ -24,7 +24,7 @@ export class LiveAliases {
     this.#namespace = namespace;
     this.#of = of;
     this.#ids = new Set(live.map((alias) => textField(alias, ID)));
-    this.#slots = new Set(live.map((alias) => this.#slotOf(alias)));
+    this.#slots = new Set(live.map((alias) => aliasSlotOf(this.#of, alias)));
     this.#methods = new Map(namespace.mounts.map((mount) => [mount.row.accessor, mount]));
     this.#byLogin = new Map(live.map((alias) => [this.#loginOf(alias), alias]));
   }
@@ -38,7 +38,7 @@ export class LiveAliases {
   /** Whether an alias of the backup is gone and not left out, and its owner has got no other in its place. */
   lacks(alias: Buffer): boolean {
     const isLeftOut = this.#draft.claimException(this.#pathOf(alias)) || this.isExcepted(alias);
-    return !isLeftOut && !this.#ids.has(textField(alias, ID)) && !this.#slots.has(this.#slotOf(alias));
+    return !isLeftOut && !this.#ids.has(textField(alias, ID)) && !this.#slots.has(aliasSlotOf(this.#of, alias));
   }
 
   /**
@@ -78,7 +78,7 @@ export class LiveAliases {
   }
 
   #pathOf(alias: Buffer): string {
-    return `${this.#namespace.path}identity/${this.#of}-alias/id/${textField(alias, ID)}`;
+    return aliasPathOf(this.#namespace.path, this.#of, alias);
   }
 
   /** Who logs in with an alias, and where. Its name is not shown if it is a role ID, or may be one. */
@@ -86,10 +86,5 @@ export class LiveAliases {
     const method = this.#methods.get(textField(alias, ACCESSOR));
     if (method === undefined) return 'a name at an auth method that the backup lacks';
     return `${method.row.type === 'approle' ? 'a role' : textField(alias, NAME)} at ${method.path}`;
-  }
-
-  /** The place that an alias takes at its owner. A group can have one alias, and an entity one for each auth method. */
-  #slotOf(alias: Buffer): string {
-    return `${textField(alias, OWNER)}/${this.#of === 'entity' ? textField(alias, ACCESSOR) : ''}`;
   }
 }

@@ -1,5 +1,5 @@
 /** The fields of entities, groups and aliases. */
-import { identityFields, repeatedField } from './buckets.ts';
+import { identityFields, repeatedField, textField } from './buckets.ts';
 
 /** Field numbers of `identity.Entity`, `Group` and `Alias`. `identity.LocalAliases` has the aliases of the first. */
 export const IDENTITY_FIELDS = {
@@ -21,4 +21,15 @@ export function isDisabledEntity(message: Buffer): boolean {
 /** The path of an entity or group, as a plan shows it and `--except` takes it. */
 export function identityPathOf(namespace: string, kind: 'entity' | 'group', name: string): string {
   return `${namespace}identity/${kind}/name/${name}`;
+}
+
+/** The same for an alias. */
+export function aliasPathOf(namespace: string, of: 'entity' | 'group', alias: Buffer): string {
+  return `${namespace}identity/${of}-alias/id/${textField(alias, IDENTITY_FIELDS.alias.id)}`;
+}
+
+/** The place that an alias takes at its owner. A group can have one alias, and an entity one for each auth method. */
+export function aliasSlotOf(of: 'entity' | 'group', alias: Buffer): string {
+  const { owner, accessor } = IDENTITY_FIELDS.alias;
+  return `${textField(alias, owner)}/${of === 'entity' ? textField(alias, accessor) : ''}`;
 }

@@ -15,6 +15,8 @@ export interface CommandChoice {
   readonly version?: number | undefined;
   /** From the root namespace; the default is the path that was given. */
   readonly path?: string | undefined;
+  /** The engine of `path`, if that is gone. A write needs it back first. */
+  readonly goneEngine?: string | undefined;
 }
 
 /** The user's command with a choice. */
@@ -101,14 +103,17 @@ function ofLostVersion(secret: RecoveredSecret): Doubt[] {
   return [{ reason: lost, other: ['that version', `search older backups with --before=${secret.made}`] }];
 }
 
-function ofNewerBackups({ damaged, moved = [], movedTo }: Origin): Doubt[] {
+function ofNewerBackups({ damaged, moved = [], movedTo, goneEngine }: Origin): Doubt[] {
   const ofDamaged: Doubt = {
     reason: `a newer backup is damaged or unreadable, and may have later values: ${damaged.join(', ')}`,
     other: ['the later values', 'try a copy of that backup in another store, if you have one'],
   };
   const ofMoved = (backup: string): Doubt => ({
     reason: `the newer backup ${backup} has this engine at another path`,
-    other: ['the later values', movedTo === undefined ? "use the engine's new path" : { backup, path: movedTo }],
+    other: [
+      'the later values',
+      movedTo === undefined ? "use the engine's new path" : { backup, path: movedTo, goneEngine },
+    ],
   });
   return [...(damaged.length === 0 ? [] : [ofDamaged]), ...moved.slice(0, 1).map(ofMoved)];
 }

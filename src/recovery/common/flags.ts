@@ -88,13 +88,25 @@ export function applyChoice(
   choice: CommandChoice,
   typed: RecoverFlags & { readonly path: string },
   namespace: string,
-): Pick<RecoverFlags, 'backup' | 'before' | 'secretVersion'> & { readonly path: string } {
+): Pick<RecoverFlags, 'backup' | 'before' | 'secretVersion' | 'to' | 'recursive'> & { readonly path: string } {
+  const { backup, version, goneEngine } = choice;
+  const path = choice.path?.slice(namespace.length) ?? typed.path;
+  const secretVersion = version?.toString() ?? typed.secretVersion;
+  const chosen = { path, backup, before: undefined, secretVersion };
+  if (choice.path === undefined || !writesInPlace(typed)) return chosen;
+  // The destination moves with the engine, and only the recovery of a folder enables one that is gone.
+  if (goneEngine === undefined) return { ...chosen, to: typed.to && path };
   return {
-    path: choice.path?.slice(namespace.length) ?? typed.path,
-    backup: choice.backup,
-    before: undefined,
-    secretVersion: choice.version?.toString() ?? typed.secretVersion,
+    ...chosen,
+    path: goneEngine.slice(namespace.length),
+    to: undefined,
+    recursive: true,
+    secretVersion: undefined,
   };
+}
+
+function writesInPlace({ path, to = path, file }: RecoverFlags & { readonly path: string }): boolean {
+  return file === undefined && to === path;
 }
 
 /**

@@ -33,7 +33,9 @@ export function describeGaps({ skipped, unreadable }: Pick<Compared, 'skipped' |
   return [
     NOT_COMPARED,
     ...skipped.map(
-      ({ namespace, reason }) => `Not compared: the namespace ${printableName(namespace)}, which is ${reason}.`,
+      ({ namespace, reason }) =>
+        `Not compared: the namespace ${printableName(namespace)}, which is ${reason}.` +
+        (reason === 'sealed' ? ' Only a whole restore brings back what it has lost.' : ''),
     ),
     ...unreadable.map((path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`),
   ];

@@ -1,11 +1,11 @@
 /** What kind of loss a path in a mount is. */
 import { isKv } from '../../api/kv-engine.ts';
 import type { Loss, LostMount } from '../../api/named-loss.ts';
+import { COMPARED_KINDS } from '../../archive/single-entries.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 
 /** The mounts that every namespace has. A partial restore takes only the identities and single entries of them. */
 const BUILT_IN = ['sys/', 'identity/', 'cubbyhole/', 'auth/token/'];
-const TOKEN_ROLE = /^auth\/token\/roles\/./;
 
 /**
  * The loss of a path in a mount.
@@ -28,5 +28,7 @@ export function lossAt(within: LostMount, rest: string): Loss {
 
 function inBuiltIn({ namespace, mount }: LostMount, rest: string): Loss {
   if (mount === 'identity/') return { kind: 'single', path: namespace + mount };
-  return { kind: TOKEN_ROLE.test(mount + rest) ? 'single' : 'setting', path: namespace + mount + rest };
+  const path = mount + rest;
+  const isSingle = COMPARED_KINDS.some((kind) => path.startsWith(kind.path) && path !== kind.path);
+  return { kind: isSingle ? 'single' : 'setting', path: namespace + path };
 }

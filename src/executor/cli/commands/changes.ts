@@ -16,7 +16,6 @@ import { changesFailure, whyUnfollowable } from '../../../recovery/views/changes
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../../recovery/views/changes/request.ts';
 import { type BackupsInRange, routeThrough } from '../../operations/changes/backups.ts';
 import { follow, type FollowInput } from '../../operations/changes/follow.ts';
-import { followingMoves } from '../../operations/moved-mounts.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { type BackupQuery, backupsToTry, LATEST } from '../../repository/select.ts';
 import { withAsOf } from '../as-of.ts';
@@ -83,7 +82,8 @@ export const changesCommand: Command = {
     const following: FollowInput = {
       route: await findRoute(repository, selector, since, signal),
       since,
-      withBackup: followingMoves((facts, scope, read) => opener.open({ facts, reader }, scope, read), log),
+      withBackup: (facts, scope, read) => opener.open({ facts, reader }, scope, read),
+      log,
       isGone: async (key) => !(await repository.exists(manifestKey(key), signal)),
       onProgress: (progress) => log(isForPlugin ? JSON.stringify(progress) : describeProgress(progress)),
       onNotOpened: (failure) => {

@@ -4,9 +4,12 @@ import type { ChangesProgress, Followed, UnreadBackup } from '../../../api/chang
 import { objectProblem, withKey } from '../../../archive/backup-names.ts';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { asFailure, type Failure, type FailureCode } from '../../../base/failure.ts';
+import type { Words } from '../../../base/words.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
+import { mountsBelow } from '../../inspect/all-mounts.ts';
 import { type PathSighting, sight } from '../../inspect/sighting.ts';
 import { isDamage } from '../../repository/object-faults.ts';
+import { followingMoves } from '../moved-mounts.ts';
 import type { WithBackup } from '../open-backup.ts';
 import type { BackupsInRange, Stop } from './backups.ts';
 import { changesIn, type Seen } from './timeline.ts';
@@ -16,6 +19,8 @@ export interface FollowInput {
   readonly route: BackupsInRange;
   readonly since?: Date | undefined;
   readonly withBackup: WithBackup;
+  /** Gets a note for each move of a mount that is followed. */
+  readonly log?: (line: Words) => void;
   /** Whether retention has deleted a backup since the listing. */
   readonly isGone: (key: string) => Promise<boolean>;
   readonly onProgress: (progress: ChangesProgress) => void;
@@ -37,7 +42,10 @@ const NOT_OPENED: ReadonlySet<FailureCode> = new Set(['config', 'rehearsal-faile
  */
 export async function follow(input: FollowInput, path: string): Promise<Followed> {
   const { route, since, onProgress } = input;
-  const reader = new PathReader(input, path);
+  const reader = new PathReader(
+    { ...input, withBackup: followingMoves(input.withBackup, (line) => input.log?.(line)) },
+    path,
+  );
   const seen: Seen[] = [];
   for (const [at, stop] of route.stops.toReversed().entries()) {
     onProgress({ backup: stop.manifest.key, number: at + 1, total: route.stops.length });
@@ -45,6 +53,8 @@ export async function follow(input: FollowInput, path: string): Promise<Followed
     if (reader.refusal !== undefined) break;
   }
   seen.reverse();
+  const later = await findLaterPath(input, seen, path);
+  if (later !== undefined) return withEarlierPaths(await follow(input, later), seen, path);
   const read = seen.filter(({ sighting }) => sighting !== undefined);
   const sightings = [...new Set(read.flatMap(({ sighting }) => sighting ?? []))];
   return {
@@ -64,6 +74,35 @@ export async function follow(input: FollowInput, path: string): Promise<Followed
     isFolder: sightings.some(({ isFolder }) => isFolder),
     ...placesOf(sightings),
   };
+}
+
+/** The path after a move of its mount, if the newest backups have nothing at the given one. */
+async function findLaterPath(input: FollowInput, seen: readonly Seen[], path: string): Promise<string | undefined> {
+  const read = seen.filter(({ sighting }) => sighting !== undefined);
+  const at = read.findLastIndex(({ sighting }) => sighting?.mountId !== undefined);
+  const [last, next] = at < 0 ? [] : read.slice(at);
+  if (last === undefined || next === undefined) return undefined;
+  const mountIn = ({ manifest }: Seen): Promise<string | undefined> =>
+    input.withBackup(manifest, { kind: 'secret', path }, async (backup) => {
+      const found = (await mountsBelow(backup)).find(({ entry }) => entry.uuid === last.sighting?.mountId);
+      return found && found.namespace + found.mount;
+    });
+  const to = await mountIn(next);
+  const from = to && (await mountIn(last));
+  return from && path.startsWith(from) ? to + path.slice(from.length) : undefined;
+}
+
+/** Without its mount on the live server, `recover` finds values only at the path that their backup has. */
+function withEarlierPaths(followed: Followed, seen: readonly Seen[], path: string): Followed {
+  const { result } = followed;
+  if (result.changes.at(-1)?.change !== 'unmounted' || result.onlyWithMount !== undefined) return followed;
+  const earlier = new Set(seen.flatMap(({ manifest, sighting }) => (sighting?.mountId ? manifest.key : [])));
+  const changes = result.changes.map((each) =>
+    each.recoverFrom && earlier.has(each.recoverFrom.backup)
+      ? { ...each, recoverFrom: { ...each.recoverFrom, path } }
+      : each,
+  );
+  return { ...followed, result: { ...result, changes } };
 }
 
 /** Where the backups have the path. If none has, where the last one would have it. */

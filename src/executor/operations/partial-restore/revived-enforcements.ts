@@ -1,11 +1,11 @@
 /** OpenBao before 2.6.3 deletes an MFA enforcement only from its memory, and any restore loads it again. */
 import * as z from 'zod';
+import { MFA_ENFORCEMENTS } from '../../../archive/single-entries.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { printable } from '../../../base/layout.ts';
 import { isOlder } from '../../../base/version.ts';
 import type { SnapshotInventory } from '../../../merge/inventory.ts';
 import { singlesOf } from '../../../merge/own-objects.ts';
-import { MFA_ENFORCEMENTS } from '../../../merge/single-entries.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
 import type { LeaderSession } from '../restore/leader-session.ts';
 

@@ -192,7 +192,7 @@ async function newerBackups(
   search: BackupSearch<object>,
   { backup }: Hit<object>,
   { path, namespace, name, mountId }: Omit<SecretLocation, 'engine'> & { readonly path: string },
-): Promise<Pick<Origin, 'damaged' | 'moved' | 'movedTo' | 'passedOver'>> {
+): Promise<Pick<Origin, 'damaged' | 'moved' | 'movedTo' | 'goneEngine' | 'passedOver'>> {
   const newer = search.newerThan(backup);
   const damaged = [...search.damaged(backup).keys()];
   const passedOver = backup.rollback ? undefined : newer.find(({ rollback }) => rollback)?.manifest.key;
@@ -206,5 +206,7 @@ async function newerBackups(
     .catch(unlessInterrupted);
   const mount = mounts?.find(([, { uuid }]) => uuid === mountId)?.[0];
   const movedTo = mount && namespace + mount + name;
-  return { damaged, passedOver, moved: moved.map(({ manifest }) => manifest.key), movedTo };
+  const isGone = newer.slice(0, newer.indexOf(moved[0])).some((each) => search.misses.has(each));
+  const goneEngine = isGone ? mount && namespace + mount : undefined;
+  return { damaged, passedOver, moved: moved.map(({ manifest }) => manifest.key), movedTo, goneEngine };
 }

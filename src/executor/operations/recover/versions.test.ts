@@ -59,6 +59,7 @@ function opened({ versions = '', damage, mount = 'kv/', created = 1e6 }: State):
     config: () => Promise.resolve({}),
     readPlain: () => Promise.resolve(undefined),
     storage: unreadable,
+    serverEntries: unreadable,
     metadata: () => (damage ? unreadable() : Promise.resolve(all.length === 0 ? undefined : metadata)),
     readVersion: (_secret, version) => {
       const [, , value, mark] = all.find(([, number]) => Number(number) === version) ?? [];

@@ -1,6 +1,7 @@
 /** An issuer's certificate, name and settings. Its key, its manual chain and its revocation are items of their own. */
 import { X509Certificate } from 'node:crypto';
-import type * as z from 'zod';
+import * as z from 'zod';
+import type { Loss } from '../../../api/named-loss.ts';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { shellWord } from '../../../base/shell.ts';
@@ -26,7 +27,12 @@ import { hasRevoked, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 
-const schema = namedIssuerSchema.extend({ settings: valuesSchema, defaults: defaultsSchema });
+const schema = namedIssuerSchema.extend({
+  settings: valuesSchema,
+  defaults: defaultsSchema,
+  /** Whether an HSM or a KMS holds its key. */
+  isExternal: z.boolean().optional(),
+});
 
 type Issuer = z.output<typeof schema>;
 
@@ -45,9 +51,10 @@ export const issuer: ItemKind<Issuer> = {
     new Map(Array.from((await storedCa(storage)).issuers, ([label, stored]) => [label, fieldsOf(stored)])),
   read: async (source, label) => {
     const ca = await storedCa(source.storage);
-    const { id, name, certificate, settings } = requireIntact(ca.issuers.get(label));
+    const { id, name, certificate, settings, keyId } = requireIntact(ca.issuers.get(label));
+    const isExternal = ca.keys.values().some((key) => key?.id === keyId && key.isExternal === true);
     const addresses = (await storedAddresses(source)).get(id);
-    return { id, name, certificate, addresses, settings, defaults: defaultsOf(ca) };
+    return { id, name, certificate, addresses, settings, defaults: defaultsOf(ca), ...(isExternal && { isExternal }) };
   },
   // A certificate can be backdated or imported. Its end is after the time at which it came, and differs for a new one
   // too.
@@ -100,13 +107,23 @@ function lackingKeys(target: ItemTarget, items: readonly Item<Issuer>[], { all, 
   return items.flatMap(({ name, content }): Defect[] => {
     const live = issuerWith(all, content.certificate);
     const older = target.found?.older.find(({ names }) => names.includes(`issuer/${name}/crl`));
-    if (live?.key_id !== '' || (live.issuer_id !== defaultId && older === undefined)) return [];
+    const text = `issuer ${name}: it has no private key, so it signs nothing`;
+    if (live?.key_id !== '') return [];
+    if (content.isExternal === true) return [{ code: 'object-missing', text, losses: wholeEngine(target) }];
+    if (live.issuer_id !== defaultId && older === undefined) return [];
     const hint =
       older === undefined
         ? 'Recover it from a backup that has the key, which --before selects.'
         : `An older backup has the key: run the command again with --backup=${shellWord(older.backup)}`;
-    return [{ code: 'object-missing', text: `issuer ${name}: it has no private key, so it signs nothing`, hint }];
+    return [{ code: 'object-missing', text, hint }];
   });
+}
+
+/** The backup's engine as a loss. Only a restore links an issuer to a key that is held outside. */
+function wholeEngine({ namespace, mount, isOwn, found }: ItemTarget): Loss[] {
+  if (namespace !== found?.namespace || mount !== found.mount) return [];
+  const within = { namespace, mount, type: 'pki', state: isOwn === true ? 'exists' : 'replaced' } as const;
+  return [{ kind: 'stored', path: namespace + mount, within }];
 }
 
 function fieldsOf(stored: StoredIssuer | undefined): Values {

@@ -34,6 +34,8 @@ export interface StoredPrivateKey {
   readonly material?: { readonly privateKey: string; readonly subjectKeyId: string };
   /** Why it has no `material`. */
   readonly whyAbsent?: string;
+  /** Whether an HSM or a KMS holds it. */
+  readonly isExternal?: true;
 }
 
 /**
@@ -126,13 +128,18 @@ const keySchema = z
     name: z.string().default(''),
     private_key_type: z.string(),
     private_key: z.string().default(''),
-    external_key_ref: z.unknown().optional(),
+    external_key_ref: z.string().trim().optional().catch(undefined),
   })
   .transform(({ id, name, private_key_type: type, private_key: privateKey, ...key }): StoredPrivateKey | undefined => {
     const held = 'which an HSM or a KMS holds, so no backup has it';
-    if (type === 'ManagedPrivateKey') return { id, name, whyAbsent: `it is a managed key, ${held}` };
+    if (type === 'ManagedPrivateKey') return { id, name, isExternal: true, whyAbsent: `it is a managed key, ${held}` };
     if (type === 'external-key')
-      return { id, name, whyAbsent: `it is the external key ${JSON.stringify(key.external_key_ref ?? name)}, ${held}` };
+      return {
+        id,
+        name,
+        isExternal: true,
+        whyAbsent: `it is the external key ${JSON.stringify(key.external_key_ref ?? name)}, ${held}`,
+      };
     const subjectKeyId = subjectKeyIdOf(privateKey);
     if (subjectKeyId !== undefined) return { id, name, material: { privateKey, subjectKeyId } };
     return KEY_TYPES.has(type)

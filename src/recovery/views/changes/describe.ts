@@ -36,9 +36,9 @@ export function withCommands(
     overwrite: locations.length === 0 || undefined,
   };
   const changes = result.changes.map((change) => {
-    const { backup, version } = change.recoverFrom ?? {};
+    const { backup, version, path: there = what.path } = change.recoverFrom ?? {};
     if (backup === undefined) return change;
-    return { ...change, command: commandFor({ ...what, backup, secretVersion: version?.toString() }) };
+    return { ...change, command: commandFor({ ...what, path: there, backup, secretVersion: version?.toString() }) };
   });
   return { ...result, changes };
 }

@@ -1,6 +1,7 @@
 /** The objects outside mounts that are one entry each. */
 import type { PartialKind } from '../api/partial-restore.ts';
-import { STORED } from '../archive/engine-storage.ts';
+import { STORED } from './engine-storage.ts';
+import { bytesField } from './protobuf.ts';
 
 const { oidcTokens, oidcProvider } = STORED.identity;
 
@@ -70,3 +71,19 @@ export const SINGLE_KINDS: readonly SingleKind[] = [
   oidc(`${oidcTokens}roles/`, 'role'),
   ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`${oidcProvider}${name}/`, name)),
 ];
+
+/** The kinds that a partial restore brings back, and that no other part of a comparison has. */
+export const COMPARED_KINDS = SINGLE_KINDS.filter(({ kind }) => !['policy', 'passwordPolicy', 'quota'].includes(kind));
+
+/**
+ * The name of an object, and its path in the API, relative to its namespace.
+ * @param rest its key below the folder of its kind
+ */
+export function nameSingle(
+  { path, nameField, pathOf }: SingleKind,
+  rest: string,
+  read: () => Buffer,
+): { readonly name: string; readonly path: string } {
+  const name = nameField ? String(bytesField(read(), nameField)) : rest;
+  return { name, path: path + (pathOf?.(name) ?? name) };
+}
