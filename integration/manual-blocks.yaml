@@ -65,6 +65,7 @@ docs/outage/external-servers.md:
   A secret is deleted: e2e/drills/official-chart.test.ts
   An engine is gone: e2e/drills/official-chart.test.ts
   The volume is lost: e2e/drills/official-chart.test.ts
+  The quorum is lost: e2e/drills/external-quorum.test.ts
 
 docs/outage/lost-backups.md:
   Backups have stopped:

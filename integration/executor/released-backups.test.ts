@@ -279,7 +279,7 @@ describe('HISTORY-6: the store of release 9e7e7688, with a partial restore and a
 
   test('the only alarm is for the key cards, and none is for the engine that came back', async () => {
     // The last backup from before the loss of that engine stays for its period, which an acceptance would end.
-    const released = { what: expect.stringMatching(/only these backups beyond the limits have: jbgpcfgb$/) };
+    const released = { what: expect.stringMatching(/only these older backups have: jbgpcfgb$/) };
     expect(await jsonOf(...prune)).toMatchObject({
       held: { reason: 'EntriesLost', lastGood: withKey, losses: [{ engine: transit }, released] },
       breaks: [{ lastGood: withKey, firstBad: withoutKey, engine: { id: transit, hasVanished: false } }],

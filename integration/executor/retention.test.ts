@@ -219,7 +219,7 @@ describe('retention', () => {
       losses: [
         expect.objectContaining({ what: expect.stringMatching(/of all \d+ entries/) }),
         expect.objectContaining({ engine: expect.any(String) }),
-        { what: expect.stringMatching(/only these backups beyond the limits have: \w+, \w+$/) },
+        { what: expect.stringMatching(/only these older backups have: \w+, \w+$/) },
       ],
     });
     const prune = await harness.run(['prune', '--max-count=2']);

@@ -73,3 +73,16 @@ test.concurrent('an engine that was moved and then disabled is followed by its U
   expect(await site.type(commandsIn(refused.output)[0] ?? 'false')).toEqual(ended(0, /written/));
   expect(await site.shell('bao kv get -field=value new/db')).toBe('second');
 });
+
+test.concurrent('a command of bao that is printed in a shell without BAO_ADDR reaches the server', async () => {
+  await using site = await start({ port: 8230, seal: SEAL });
+  await site.shell('bao auth enable approle; bao write -f auth/approle/role/app');
+  await site.backUp();
+  await site.shell('bao delete auth/approle/role/app');
+  const prepared = (script: string) => site.type(`unset BAO_ADDR VAULT_ADDR; ${script}`);
+
+  const { output } = await prepared(
+    `backup-executor recover auth/approle/role/app --yes --address=${site.servers[0].address}`,
+  );
+  expect(await prepared(/new ones with: (.*)/.exec(output)?.[1] ?? 'false')).toEqual(ended(0, /secret_id /));
+});

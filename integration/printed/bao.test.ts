@@ -384,7 +384,7 @@ testCommands(runnerOf(BAO, type), {
     expect(await run({})).toContain('wide');
   },
   async saveSnapshot(run) {
-    await run({ address: server().address }, { env: { BAO_ADDR: second().address } });
+    await run({ url: server().address }, { env: { BAO_ADDR: second().address } });
     expect(await succeed('backup-executor browse team/moved/ --backup=./survivor.snap')).toContain('db');
   },
   async rotateRootKey(run) {
@@ -406,7 +406,7 @@ testCommands(runnerOf(BAO, type), {
   async unseal(run) {
     for (const key of second().keys) {
       expect(await isSealed()).toBe(true);
-      await run({ address: second().address }, { replies: { 'Unseal Key': key } });
+      await run({ server: { url: second().address } }, { replies: { 'Unseal Key': key } });
     }
     expect(await isSealed()).toBe(false);
   },
@@ -430,7 +430,7 @@ testCommands(runnerOf(BAO, type), {
     const generate = `backup-executor generate-root ${flags}`;
     // The shell has the address of another server.
     const env = { BAO_TOKEN: '' };
-    await run(second(), { printedBy: await provoke(generate, env), env });
+    await run({ url: second().address }, { printedBy: await provoke(generate, env), env });
     await succeed(`${generate}; BAO_TOKEN=$(cat root) bao secrets list`, { ...onSecond(), ...env });
   },
   async migrateStorage(run) {

@@ -151,6 +151,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/manual/runbooks.test.ts': 7,
   'integration/e2e/drills/seal-key-leaked.test.ts': 5,
   'integration/e2e/drills/quorum.test.ts': 6,
+  'integration/e2e/drills/external-quorum.test.ts': 4,
   'integration/e2e/drills/stores.test.ts': 7,
   'integration/e2e/operator/contract.test.ts': 8,
   'integration/e2e/operator/rehearsal.test.ts': 8,

@@ -18,7 +18,7 @@ type Current = () => Host & { readonly clock: SimulatedClock };
  * reached.
  */
 export const HARMLESS =
-  /^(assert|buffer|diagnostics_channel|events|path|querystring|readline|stream(\/\w+)?|url|util|zod|yaml|semver.*|prom-client|reflect-metadata)$/;
+  /^(async_hooks|assert|buffer|diagnostics_channel|events|path|querystring|readline|stream(\/\w+)?|url|util|zod|yaml|semver.*|prom-client|reflect-metadata)$/;
 
 /** The modules by which a program reaches files, the network, a terminal and other programs. */
 export function outsideModules(current: Current): Record<string, unknown> {

@@ -107,7 +107,8 @@ test('with keepLostFor, a recovered engine needs nothing more', () => {
 test('a break of the whole cluster also offers a restore, with the token that external servers need', () => {
   const retentionHeld = { ...HELD_FOR_TWO, reason: 'LogWentBack' as const };
   const [advice] = adviceOnHold({ retentionHeld }, 'bao', {}).map((each) => wordAdvice(each, []));
-  expect(advice?.commands.slice(2)).toEqual(['kubectl openbao restore bao --token-secret=TOKEN-SECRET', ACCEPT]);
+  expect(advice?.commands.slice(2)).toEqual(['kubectl openbao restore bao --token-secret=TOKEN-SECRET --wait', ACCEPT]);
+  expect(advice?.alternative).toContain('keep the present data');
   expect(advice?.says).toContain('needs BAO_ADDR');
 });
 
@@ -116,7 +117,8 @@ test('after a backup of external servers that came back empty, the offer has all
   const servers = { external: { sealType: 'shamir', pod: 'openbao-0' } };
   const [advice] = adviceOnHold({ retentionHeld }, 'bao', servers).map((each) => wordAdvice(each, []));
   expect(advice?.commands.slice(2)).toEqual([
-    'kubectl create secret generic restore-login --from-literal=token=…',
+    'kubectl create secret generic restore-login --from-literal=token=… ' +
+      '--dry-run=client --output=yaml | kubectl apply --filename=-',
     'kubectl openbao restore bao --token-secret=restore-login --force --wait',
     'kubectl delete pod openbao-0',
     'kubectl exec -it openbao-0 -- bao operator unseal',

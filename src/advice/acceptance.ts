@@ -41,6 +41,9 @@ function lookingAt(hold: Hold, cluster: string): Action[] {
   ];
 }
 
+/** Sets the command that keeps the present data apart from those that restore. */
+export const KEEP_PRESENT_DATA = 'Or, to keep the present data instead:';
+
 /**
  * What accepting a backup gives up, with the actions that show more of it, and last the one that accepts. Older
  * executors report no losses.
@@ -50,13 +53,14 @@ export function acceptanceOffer(
   status: Holds,
   accepted: { readonly cluster: string; readonly backup: string },
   alternatives: readonly Action[] = [],
-): Pick<Advice, 'givenUp' | 'actions'> {
+): Pick<Advice, 'givenUp' | 'actions' | 'alternative'> {
   const holds = holdsIn(status, accepted.backup);
   const losses = holds.flatMap((hold) => hold.losses ?? []);
   // The stores mostly have the same losses, so their numbers do not add up.
   const moreLosses = Math.max(0, ...holds.map((hold) => hold.moreLosses ?? 0));
   return {
     ...(losses.length + moreLosses > 0 && { givenUp: { losses, moreLosses } }),
+    ...(alternatives.length > 0 && { alternative: KEEP_PRESENT_DATA }),
     actions: [
       ...holds.flatMap((hold) => lookingAt(hold, accepted.cluster)),
       ...alternatives,

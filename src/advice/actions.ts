@@ -104,6 +104,8 @@ function commandsWith(flags: readonly string[]) {
       withFlags('apply --filename="$manifest"'),
     ].join(' && ');
   const createSecret = (name: string, data: string) => withFlags(`${sh`create secret generic ${name}`} ${data}`);
+  const replaceSecret = (name: string, data: string) =>
+    `${createSecret(name, `${data} --dry-run=client --output=yaml`)} | ${kubectl`apply --filename=-`}`;
   const writeBackupRole = ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
     baoLine('write', role, ...fields, 'token_policies=backup');
 
@@ -140,14 +142,14 @@ function commandsWith(flags: readonly string[]) {
     edit: ({ kind, name }: Named) => kubectl`edit ${kind} ${name}`,
     patchSpec,
     createSecret: ({ name, purpose }: { name: string; purpose: SecretPurpose }) =>
-      createSecret(name, SECRET_DATA[purpose]),
+      // A token expires, so its Secret may be left from the last time.
+      (purpose === 'token' ? replaceSecret : createSecret)(name, SECRET_DATA[purpose]),
     addToSecret: ({ name, keys }: { name: string; keys: readonly string[] }) => {
       const stringData = Object.fromEntries(keys.map((key) => [key, '…']));
       return kubectl`patch secret ${name} --patch ${JSON.stringify({ stringData })}`;
     },
     deleteSecret: ({ name }: { name: string }) => kubectl`delete secret ${name} --ignore-not-found`,
-    replaceCaSecret: ({ name }: { name: string }) =>
-      `${createSecret(name, `${SECRET_DATA.ca} --dry-run=client --output=yaml`)} | ${kubectl`apply --filename=-`}`,
+    replaceCaSecret: ({ name }: { name: string }) => replaceSecret(name, SECRET_DATA.ca),
 
     // Members and their volumes
     forgetStepDowns: ({ pod }: { pod: string }) => kubectl`annotate pod ${pod} ${STEP_DOWNS}-`,

@@ -28,6 +28,8 @@ export interface Advice {
   readonly givenUp?: LossList | undefined;
   /** The fix, or a way to see more. */
   readonly actions: readonly Action[];
+  /** Set if the last action is an alternative to those before it: the line that sets it apart. */
+  readonly alternative?: string | undefined;
   /** Opens the shell of an administrator of OpenBao, if the actions need one. */
   readonly login?: Action;
   /** For a hint that must not be taken for the answer to what needs attention: it is shown after that. */
@@ -51,7 +53,7 @@ export interface WordedOffer {
 /** {@link Advice} as the plugin prints it. The fields are in its JSON output. */
 export interface WordedAdvice extends Pick<
   Advice,
-  'says' | 'items' | 'givenUp' | 'unusedDisks' | 'comesLast' | 'isStale'
+  'says' | 'items' | 'alternative' | 'givenUp' | 'unusedDisks' | 'comesLast' | 'isStale'
 > {
   /** The commands to run. Those of `choice` come first, and only one of them is to be run. */
   readonly commands: readonly string[];
@@ -91,7 +93,7 @@ export function wordAdvice({ offer, actions, login, ...rest }: Advice, flags: re
   const choice = offer && wordOffer(offer, flags);
   const commands = [
     ...(choice?.candidates.flatMap(({ command }) => command ?? []) ?? []),
-    ...actions.map((each) => commandOf(each, flags)),
+    ...commandsInTurn(actions, flags),
   ];
   const worded = { ...rest, commands, ...(choice && { choice }) };
   if (login === undefined) return worded;
@@ -99,6 +101,19 @@ export function wordAdvice({ offer, actions, login, ...rest }: Advice, flags: re
     `Run these commands in the shell of \`${commandOf(login, flags)}\`; if no administrator can log in, ` +
     'add --emergency';
   return { ...worded, says: `${withoutStop(rest.says)}. ${where}` };
+}
+
+/** The commands of actions. A restore that another command follows waits, so that the other cannot overtake it. */
+function commandsInTurn(actions: readonly Action[], flags: readonly string[]): string[] {
+  return actions.map((each, index) => {
+    const mustWait = each.action === 'restore' && index < actions.length - 1;
+    return commandOf(mustWait ? { ...each, arguments: { ...each.arguments, wait: true } } : each, flags);
+  });
+}
+
+/** The lines of some commands, with the line that sets an alternative apart before the last. */
+export function withAlternative(commands: readonly string[], heading: string | undefined): string[] {
+  return heading === undefined || commands.length < 2 ? [...commands] : commands.toSpliced(-1, 0, heading);
 }
 
 /** The heading of {@link lossItems} in an offer to accept. */
@@ -111,13 +126,14 @@ export function lossItems({ losses = [], moreLosses = 0 }: LossList): string[] {
 }
 
 /** Words advice as the message of a condition, which ends with each command on a line of its own. */
-export function conditionMessage({ says, items = [], offer, givenUp, actions }: Advice, namespace: string): string {
+export function conditionMessage(advice: Advice, namespace: string): string {
+  const { says, items = [], offer, givenUp, actions, alternative } = advice;
   const flags = [`--namespace=${namespace}`];
   const lines = [
     ...items.map((item) => `- ${oneLine(item)}`),
     ...(offer ? [String(describeOffer(wordOffer(offer, flags)))] : []),
     ...(givenUp ? [GIVES_UP, ...lossItems(givenUp).map((item) => `- ${item}`)] : []),
-    ...actions.map((each) => commandOf(each, flags)),
+    ...withAlternative(commandsInTurn(actions, flags), alternative),
   ];
   return lines.length === 0 ? says : [`${oneLine(says)}${givenUp ? '.' : ':'}`, ...lines].join('\n');
 }

@@ -191,9 +191,8 @@ function adviceOnStall(stall: Condition<'Stalled'> | undefined, subject: Subject
   const serving = subject.members.map(({ pod }) => pod).filter((pod) => !stopped.includes(pod));
   if (stall?.reason !== 'OtherData' || serving.length === 0) return advice;
   return advice.map(({ says, actions }) => ({
-    says:
-      `${says}. The first command continues with the data of the stopped members, ` +
-      'the second with the data that is served now. Both keep all disks.',
+    says: `${says}. Both commands keep all disks. To continue with the data of the stopped members:`,
+    alternative: 'Or, to continue with the data that is served now:',
     actions: [action('replaceVolumes', { pods: serving }), ...actions],
   }));
 }

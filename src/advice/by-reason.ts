@@ -6,6 +6,7 @@ import type { ConditionType, Reason } from '../api/reasons.ts';
 import type { Component } from '../model/names.ts';
 import { type Action, action, type SecretPurpose } from './actions.ts';
 import type { Advice } from './advice.ts';
+import { unsealEach } from './on-external.ts';
 import { unpin } from './on-images.ts';
 import { SEAL_KEY_FIELD } from './on-seal-keys.ts';
 import type { Subject } from './subject.ts';
@@ -128,7 +129,8 @@ const EXTERNAL_FIXES: Fixes<ConditionType> = {
   CertificateNotTrusted: [
     ({ spec }) => action('replaceCaSecret', { name: spec.external?.caSecretRef?.name ?? 'openbao-ca' }),
   ],
-  Sealed: [() => action('unseal', {})],
+  Sealed: [({ status }) => unsealEach(status)],
+  QuorumLost: [],
 };
 
 /** The fixes for `BackupRestorable`, whose reasons have other fixes than those with the same name in {@link FIXES}. */

@@ -6,7 +6,7 @@ import type { Condition, Finding } from '../api/condition.ts';
 import { type BackupStatus, hasSeveralPredecessors, successorBackup } from '../health/history.ts';
 import { BACKUPS_INTACT, isRecentLoss, type LostBackups } from '../health/intact.ts';
 import type { ClusterPlace } from '../model/names.ts';
-import { acceptanceOffer } from './acceptance.ts';
+import { acceptanceOffer, KEEP_PRESENT_DATA } from './acceptance.ts';
 import { action } from './actions.ts';
 import { type Advice, conditionMessage } from './advice.ts';
 import { type ExternalServers, stepsToReplaceData, wayForEmptyServers } from './on-external.ts';
@@ -74,20 +74,21 @@ export function predecessorChoice(
   if (predecessor === undefined) return undefined;
   const areSeveral = hasSeveralPredecessors(status);
   const backup = successorBackup(status);
-  const restore = describePredecessor(predecessor, areSeveral, servers);
-  const says = `${restore}. To keep the present data instead, run only the last command`;
+  const says = describePredecessor(predecessor, areSeveral, servers);
   const named = areSeveral ? undefined : predecessor.backup;
   const steps = servers && stepsToReplaceData(servers, cluster, backup && named);
   const restoreIt = action('restore', { cluster, backup: named });
   // Keeping the present data accepts a backup of it, so there has to be one.
-  if (backup === undefined) return { says, actions: [restoreIt, action('backUp', { cluster })], ...steps };
+  const backUp = action('backUp', { cluster });
+  if (backup === undefined)
+    return { says, ...steps, actions: [...(steps?.actions ?? [restoreIt]), backUp], alternative: KEEP_PRESENT_DATA };
   const what =
     `all data of the earlier cluster${areSeveral ? 's' : ''}: ` +
     `retention may then delete ${predecessor.count} backup(s) of it`;
-  const { givenUp = {}, actions } = acceptanceOffer(status, { cluster, backup }, steps?.actions ?? [restoreIt]);
+  const { givenUp = {}, ...offer } = acceptanceOffer(status, { cluster, backup }, steps?.actions ?? [restoreIt]);
   // The losses of a hold include the predecessor.
   const own = status.retentionHeld?.losses === undefined ? [{ what }] : [];
-  return { says, ...steps, givenUp: { ...givenUp, losses: [...own, ...(givenUp.losses ?? [])] }, actions };
+  return { says, ...steps, givenUp: { ...givenUp, losses: [...own, ...(givenUp.losses ?? [])] }, ...offer };
 }
 
 function describePredecessor(

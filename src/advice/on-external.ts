@@ -33,6 +33,12 @@ function onServer({ external }: ExternalServers, command: Action): Action {
 const unseal = (servers: ExternalServers): Action =>
   onServer(servers, action('unseal', { program: cliOf(servers.product) }));
 
+/** The commands that unseal the sealed servers, each in its pod if those are known. */
+export function unsealEach(servers: ExternalServers): Action[] {
+  const pods = servers.external?.sealedPods ?? [undefined];
+  return pods.map((pod) => unseal({ ...servers, external: { pod } }));
+}
+
 /** Steps in words, and their commands in the same order. */
 type Steps = Required<Pick<Advice, 'items' | 'actions'>>;
 

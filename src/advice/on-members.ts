@@ -66,10 +66,10 @@ function adviceOnSealed(sealed: readonly Member[], subject: Subject): Advice {
     ? 'The other members have the data:'
     : 'The others lack a quorum, and may need a rescue afterwards. Only if their data is the right one,';
   return {
-    says:
-      `${says} One that stays sealed has a disk that needs another seal key, ` +
-      `such as a disk of an earlier cluster. ${when} ` +
-      'the second command gives it an empty volume, and keeps the disk.',
+    says,
+    alternative:
+      'Or, if one stays sealed, its disk needs another seal key, such as a disk of an earlier cluster. ' +
+      `${when} this gives it an empty volume, and keeps the disk:`,
     actions: [restart, action('replaceVolumes', { pods })],
   };
 }

@@ -94,9 +94,9 @@ export function describeStartFrom(disks: readonly Disk[]): string {
 export function hintOnUnusedDisks(subject: Subject): Advice[] {
   const { disks, status } = subject;
   if (typeof disks !== 'object' || pendingAlternative(subject) !== undefined || !isNew(subject)) return [];
-  const unusedDisks = laterDisks(disks, { backup: status.diskCheck?.backup?.key ?? status.initFrom?.backup });
+  const later = laterDisks(disks, { backup: status.diskCheck?.backup?.key ?? status.initFrom?.backup });
   const says =
     'Disks of an earlier cluster with this name may have writes that this cluster lacks. ' +
     'Keep them until you have read a recent secret. The manual has the way to them under "Kept disks".';
-  return unusedDisks.length === 0 ? [] : [{ says, unusedDisks, actions: [] }];
+  return later.length === 0 ? [] : [{ says, unusedDisks: disks.unused, actions: [] }];
 }

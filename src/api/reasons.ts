@@ -25,6 +25,9 @@ export const CLUSTER_CONDITIONS = {
       NoLeader:
         '`spec.external`: the addresses lead to standbys only. ' +
         'Add the leader, or name the headless Service of all servers.',
+      QuorumLost:
+        '`spec.external`: no server leads, and too many are empty. ' +
+        'Keep the volumes of the others, and [continue from one](../outage/external-servers.md#the-quorum-is-lost).',
       Sealed: '`spec.external`: the servers are sealed. Unseal them.',
       NotInitialized: '`spec.external`: the servers are not initialized.',
       NoSnapshots:

@@ -16,7 +16,8 @@ const WHOLE_KEY_BYTES = 32;
 const MAX_PLACES = 30;
 
 const OTHER_KEYS_HINT =
-  'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups.';
+  'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups. ' +
+  'A search across a rekey needs both sets of keys in one file, or else one named backup.';
 
 /** The `reason` of a failure if keys or a seal were tried, and do not open a backup. */
 export const WRONG_KEYS = 'wrong-keys';

@@ -143,7 +143,7 @@ export function withHeldBackups(hold: Hold, assessed: readonly AssessedBackup[])
     .map(({ key }) => nameOf(key))
     .filter((id) => !named.includes(id));
   if (ids.length === 0) return hold;
-  const what = `any data that only these backups beyond the limits have: ${firstNames(ids, NAMED_HELD_BACKUPS)}`;
+  const what = `any data that only these older backups have: ${firstNames(ids, NAMED_HELD_BACKUPS)}`;
   return { ...hold, losses: [...hold.losses, { what }] };
 }
 

@@ -1,8 +1,22 @@
 /** Why the given addresses have no leader, or more than one. */
 import { Failure, type FailureCode, type FailureDetails } from '../base/failure.ts';
-import { byPlace, flag, joinWords, type Words, words } from '../base/words.ts';
+import { byPlace, flag, joinWords, words } from '../base/words.ts';
 import type { ClusterAccess } from './node.ts';
 import type { ServerState } from './state.ts';
+
+/** The `reason` of {@link noLeader} if the standbys know a leader that is not among the addresses. */
+export const LEADER_NOT_GIVEN = 'leader-not-given';
+
+/** What to do about {@link hasLostQuorum}. */
+export const LOST_QUORUM =
+  'The quorum is lost: too many servers are empty. Keep the volumes of the others, which have the latest data, and ' +
+  'initialize no server. The manual has the steps for a lost quorum.';
+
+/** Whether no server leads, and those that have lost their data leave the others without a majority. */
+export function hasLostQuorum(states: readonly ServerState[]): boolean {
+  const count = (wanted: ServerState['role']): number => states.filter(({ role }) => role === wanted).length;
+  return count('active') === 0 && count('standby') > 0 && count('uninitialized') * 2 >= states.length;
+}
 
 /** Why there is no active server among these. It has a `reason` only if all servers fail for that one. */
 export function noLeader(
@@ -29,7 +43,8 @@ function diagnose(
   states: readonly ServerState[],
 ): { readonly code: FailureCode } & FailureDetails {
   const standbys = states.filter(({ role }) => role === 'standby');
-  if (standbys.length > 0) return { code: 'no-leader', hint: whereToLook(given, standbys) };
+  if (hasLostQuorum(states)) return { code: 'no-leader', hint: LOST_QUORUM };
+  if (standbys.length > 0) return { code: 'no-leader', ...whereToLook(given, standbys) };
   if (states.length > 0 && states.every(({ isRemoved }) => isRemoved))
     return { code: 'server-sealed', hint: words`Give the addresses of the members (${flag('address')}).` };
   if (states.some(({ role }) => role === 'sealed')) {
@@ -54,15 +69,17 @@ function diagnose(
   return { code: failure.code, reason, hint: failure.hintWords };
 }
 
-function whereToLook(given: readonly string[], standbys: readonly ServerState[]): Words {
+function whereToLook(given: readonly string[], standbys: readonly ServerState[]): FailureDetails {
   const known = standbys.map(({ leaderAddress }) => leaderAddress).find(Boolean);
   if (known === undefined || given.some((address) => URL.parse(address)?.host === URL.parse(known)?.host)) {
-    return joinWords([
+    const hint = joinWords([
       'An election is in progress, or the cluster has lost quorum. ',
       words`Check its ${byPlace({ kubernetes: 'pods', machine: 'servers' })}.`,
     ]);
+    return { hint };
   }
-  return words`Add the address of the leader (${flag('address')}). The standbys know it as ${known}.`;
+  const hint = words`Add the address of the leader (${flag('address')}). The standbys know it as ${known}.`;
+  return { hint, reason: LEADER_NOT_GIVEN };
 }
 
 /**

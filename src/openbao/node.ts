@@ -1,10 +1,12 @@
 import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
+import { isIPv6 } from 'node:net';
 import * as z from 'zod';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { isRecord, parseExactJson, parseJson } from '../base/json.ts';
 import { isAboutCertificate } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 import type { Words } from '../base/words.ts';
+import type { ServerUrl } from '../printed/bao.ts';
 import { type Call, Connection, responseTo } from './connection.ts';
 import { type JsonCall, type RawResponse, sendToLeader } from './forwarded.ts';
 import { withinQuota } from './rate-limit.ts';
@@ -176,10 +178,19 @@ const HEALTH_QUERY = {
 
 const hasData = (json: unknown): boolean => isRecord(json) && isRecord(json['data']);
 
+function urlWithIp(address: string, ip: string): ServerUrl {
+  const url = new URL(address);
+  const tlsServerName = url.protocol === 'https:' ? url.hostname : undefined;
+  url.hostname = isIPv6(ip) ? `[${ip}]` : ip;
+  return { url: url.href.replace(/\/$/, ''), tlsServerName };
+}
+
 /** One server of OpenBao. */
 export class OpenBaoNode {
   /** Its URL as it was given, with the IP address where the name stands for several servers. */
   readonly address: string;
+  /** The same server for a printed command. */
+  readonly forCommands: ServerUrl;
   readonly #access: Omit<ClusterAccess, 'addresses'>;
   readonly #given: string;
   readonly #route: Route;
@@ -200,6 +211,7 @@ export class OpenBaoNode {
     this.#route = routeTo(address, access, ip);
     const shown = withoutPassword(address.replace(/\/+$/, ''));
     this.address = ip === undefined ? shown : `${shown} (${ip})`;
+    this.forCommands = ip === undefined ? { url: shown } : urlWithIp(shown, ip);
     this.#connection = new Connection(this.#route, single);
   }
 

@@ -5,7 +5,7 @@ import { withWaitLogged } from '../base/long-step.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import type { Words } from '../base/words.ts';
-import { BAO } from '../printed/bao.ts';
+import { BAO, type ServerUrl } from '../printed/bao.ts';
 import { withNodes } from './leader.ts';
 import { membersAmong } from './membership.ts';
 import type { ClusterAccess } from './node.ts';
@@ -150,20 +150,25 @@ function observe(
     const markerState = marker && (leader ? await readMarker(marker, leader, signal) : 'silent');
     // The request for the marker can wait out the whole restore, so the first states may be those of the old data.
     const all = markerState === 'gone' ? await readStates() : first;
+    const keys = keepsKeys === true ? 'its current keys' : 'the keys of the backup';
     const states = oncePerLeader(membersAmong(all, notMembers)).map((state) =>
-      withCommand(state, steps !== undefined, keepsKeys === true ? 'its current keys' : 'the keys of the backup'),
+      withCommand(state, nodes[all.indexOf(state)]?.forCommands, steps !== undefined, keys),
     );
     return { states, markerState };
   });
 }
 
 /** The state of a server; with the command for one that must be unsealed manually. */
-function withCommand(state: ServerState, needsRestart: boolean, keys: string): ServerState {
+function withCommand(
+  state: ServerState,
+  server: ServerUrl | undefined,
+  needsRestart: boolean,
+  keys: string,
+): ServerState {
   if (!needsUnsealKeys(state)) return state;
   const migration = state.seal?.migration;
-  const [url = ''] = state.address.split(' ');
   const action = needsRestart && migration !== true ? 'Once it has restarted, unseal' : 'Unseal';
-  const command = BAO.unseal({ program: cliOf(state.product), migrate: migration, address: url });
+  const command = BAO.unseal({ program: cliOf(state.product), migrate: migration, server });
   return { ...state, description: `is sealed. ${action} it with ${keys}: ${command}` };
 }
 

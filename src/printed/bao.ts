@@ -1,9 +1,27 @@
 /** The commands of `bao` and `vault` that we print. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { sh, type ShellFlags } from '../base/shell.ts';
 
 /** A command on one line. Tenants choose paths and roles, and an administrator pastes the command. */
 export function baoLine(...words: readonly string[]): string {
   return sh`bao ${words.map((word) => word.replace(/\p{Cc}/gu, '?'))}`;
+}
+
+/** The variables with which `bao` reaches the server of a run, by their names without `BAO_`. */
+export type BaoVariables = Readonly<Partial<Record<string, string>>>;
+
+const variables = new AsyncLocalStorage<BaoVariables>();
+
+/** Makes every command that `work` words set these variables, for a reader whose shell lacks them. */
+export function withBaoVariables<T>(given: BaoVariables, work: () => T): T {
+  return variables.run(given, work);
+}
+
+/** One server as `bao` reaches it. The label that messages have for a server is no URL. */
+export interface ServerUrl {
+  readonly url: string;
+  /** The name in its certificate, if `url` has an IP address in its place. */
+  readonly tlsServerName?: string | undefined;
 }
 
 interface InNamespace extends OfProgram {
@@ -40,7 +58,7 @@ interface Renaming extends OfProgram {
 }
 interface Unsealing extends OfProgram {
   readonly migrate?: boolean | undefined;
-  readonly address?: string;
+  readonly server?: ServerUrl | undefined;
   readonly caFile?: string;
 }
 
@@ -66,7 +84,18 @@ function flags(given: ShellFlags): string[] {
  */
 const within = ({ namespace }: InNamespace): string[] => flags({ namespace: namespace.slice(0, -1) || undefined });
 
-const cli = ({ program = 'bao' }: OfProgram): string => program;
+/** The program with its variables. @param server the one that the command names itself */
+function cli({ program = 'bao' }: OfProgram = {}, server?: ServerUrl): string[] {
+  const given: BaoVariables = { ...variables.getStore(), ...(server && { ADDR: undefined }) };
+  const prefix = program === 'vault' ? 'VAULT' : 'BAO';
+  const set = Object.entries(given).flatMap(([name, value]) =>
+    value === undefined ? [] : `${prefix}_${name}=${value}`,
+  );
+  return set.length === 0 ? [program] : ['env', ...set, program];
+}
+
+const toServer = (server?: ServerUrl): string[] =>
+  flags({ address: server?.url, 'tls-server-name': server?.tlsServerName });
 
 /** Operands, after `--` if the first would be taken for a flag. */
 const operands = (...words: readonly string[]): readonly string[] =>
@@ -86,9 +115,9 @@ const keyPath = ({ mount, name }: OfSecret, end: string): readonly string[] => o
 const userPath = ({ mount, username }: OfUser): string => `auth/${mount}/users/${username}`;
 
 /** The start of a command that replaces the unseal or recovery keys, which the two programs name differently. */
-function rekeyOf({ program = 'bao', isRecovery }: Rekey): string {
+function rekeyOf({ program, isRecovery }: Rekey): string {
   const verb = program === 'vault' ? 'rekey' : 'rotate-keys';
-  return sh`${program} operator ${verb} ${flags({ target: isRecovery && 'recovery' })}`;
+  return sh`${cli({ program })} operator ${verb} ${flags({ target: isRecovery && 'recovery' })}`;
 }
 
 /**
@@ -138,7 +167,7 @@ export const BAO = {
     sh`${cli(key)} write ${within(key)} ${keyPath(key, 'config')} min_decryption_version=${String(version)}`,
   undeleteKey: (key: OfSecret): string =>
     sh`${cli(key)} write -f ${within(key)} ${keyPath(key, 'soft-delete-restore')}`,
-  writeAppRole: (given: OfProgram): string => `${cli(given)} write auth/METHOD/role/NAME @FILE`,
+  writeAppRole: (given: OfProgram): string => sh`${cli(given)} write auth/METHOD/role/NAME @FILE`,
   createSecretId: ({ mount, name, ...where }: OfSecret): string =>
     sh`${cli(where)} write -force ${within(where)} ${`${mount}role/${name}/secret-id`}`,
 
@@ -154,41 +183,35 @@ export const BAO = {
 
   // What is in the way of a partial restore
   /** Takes paths from the root namespace, whatever BAO_NAMESPACE says. */
-  moveMount: ({ program = 'bao', from, to }: Renaming): string =>
-    sh`${program} ${/(^|\/)auth\//.test(from) ? 'auth' : 'secrets'} move -namespace=/ ${operands(from, to)}`,
-  movePolicy: ({ program = 'bao', from, to, ...where }: Renaming & InNamespace): string => {
+  moveMount: ({ program, from, to }: Renaming): string =>
+    sh`${cli({ program })} ${/(^|\/)auth\//.test(from) ? 'auth' : 'secrets'} move -namespace=/ ${operands(from, to)}`,
+  movePolicy: ({ program, from, to, ...where }: Renaming & InNamespace): string => {
     const policy = (verb: string, name: string): string =>
-      sh`${program} policy ${verb} ${within(where)} ${operands(name)}`;
+      sh`${cli({ program })} policy ${verb} ${within(where)} ${operands(name)}`;
     return `${policy('read', from)} | ${policy('write', to)} - && ${policy('delete', from)}`;
   },
-  renameIdentity: ({
-    program = 'bao',
-    of,
-    id,
-    name,
-    ...where
-  }: OfProgram & Omit<OfAlias, 'ownerId' | 'accessor'>): string =>
-    sh`${program} write ${within(where)} ${`identity/${of}/id/${id}`} name=${name}`,
-  renameAlias: ({ program = 'bao', of, id, name, ownerId, accessor, ...where }: OfProgram & OfAlias): string =>
-    sh`${program} write ${within(where)} ${`identity/${of}-alias/id/${id}`} name=${name} ` +
+  renameIdentity: ({ program, of, id, name, ...where }: OfProgram & Omit<OfAlias, 'ownerId' | 'accessor'>): string =>
+    sh`${cli({ program })} write ${within(where)} ${`identity/${of}/id/${id}`} name=${name}`,
+  renameAlias: ({ program, of, id, name, ownerId, accessor, ...where }: OfProgram & OfAlias): string =>
+    sh`${cli({ program })} write ${within(where)} ${`identity/${of}-alias/id/${id}`} name=${name} ` +
     sh`canonical_id=${ownerId} mount_accessor=${accessor}`,
 
   // What follows a restore
   reopenNamespace: ({ namespace }: InNamespace): string =>
-    sh`bao namespace seal ${nameInParent(namespace, '//')} && bao namespace unseal ${nameInParent(namespace, '//')}`,
+    ['seal', 'unseal'].map((verb) => sh`${cli()} namespace ${verb} ${nameInParent(namespace, '//')}`).join(' && '),
   /** Takes the path of the mount from the root namespace. */
-  rotateStaticRole: ({ program = 'bao', mount, name }: OfProgram & Omit<OfSecret, 'namespace'>): string =>
-    sh`${program} write -f -namespace=/ ${operands(`${mount}rotate-role/${name}`)}`,
+  rotateStaticRole: ({ program, mount, name }: OfProgram & Omit<OfSecret, 'namespace'>): string =>
+    sh`${cli({ program })} write -f -namespace=/ ${operands(`${mount}rotate-role/${name}`)}`,
 
   // Logins and tokens
-  logIn: (given: OfProgram = {}): string => `${cli(given)} login`,
+  logIn: (given: OfProgram = {}): string => sh`${cli(given)} login`,
   logInWithPassword: ({ mount, username }: OfUser): string => sh`bao login -method=${mount} username=${username}`,
   createBackupToken: (): string => 'bao token create -orphan -period=168h -policy=backup -field=token',
   revokeOwnToken: (): string => 'bao token revoke -self',
   unwrap: ({ field }: { readonly field: 'token' | 'secret_id' }): string =>
     sh`bao unwrap -field=${field} WRAPPING-TOKEN`,
-  cancelRootGeneration: ({ address }: { readonly address: string }): string =>
-    sh`bao delete -address=${address} sys/generate-root/attempt`,
+  cancelRootGeneration: (server: ServerUrl): string =>
+    sh`${cli({}, server)} delete ${toServer(server)} sys/generate-root/attempt`,
 
   // The repair of an administrator's login
   copyPolicy: ({ from, to }: { readonly from: string; readonly to: string }): string =>
@@ -214,21 +237,22 @@ export const BAO = {
     baoLine('delete', `identity/mfa/login-enforcement/${name}`),
 
   // Servers and their keys
-  initialize: ({ program = 'bao', withOneKey }: OfProgram & { readonly withOneKey?: boolean }): string =>
-    sh`${program} operator init ${flags(withOneKey ? { 'key-shares': '1', 'key-threshold': '1' } : {})}`,
-  unseal: ({ program = 'bao', migrate, address, caFile }: Unsealing): string =>
-    sh`${program} operator unseal ${flags({ migrate, address, 'ca-cert': caFile })}`,
-  listPeers: (): string => 'bao operator raft list-peers',
-  listRateLimits: (): string => 'bao list sys/quotas/rate-limit',
-  saveSnapshot: ({ address }: { readonly address: string }): string =>
-    sh`bao operator raft snapshot save -address=${address} survivor.snap`,
-  migrateStorage: ({ program = 'bao' }: OfProgram): string => sh`${program} operator migrate -config=FILE`,
+  initialize: ({ program, withOneKey }: OfProgram & { readonly withOneKey?: boolean }): string =>
+    sh`${cli({ program })} operator init ${flags(withOneKey ? { 'key-shares': '1', 'key-threshold': '1' } : {})}`,
+  unseal: ({ program, migrate, server, caFile }: Unsealing): string =>
+    sh`${cli({ program }, server)} operator unseal ${flags({ migrate })} ${toServer(server)}` +
+    sh` ${flags({ 'ca-cert': caFile })}`,
+  listPeers: (): string => sh`${cli()} operator raft list-peers`,
+  listRateLimits: (): string => sh`${cli()} list sys/quotas/rate-limit`,
+  saveSnapshot: (server: ServerUrl): string =>
+    sh`${cli({}, server)} operator raft snapshot save ${toServer(server)} survivor.snap`,
+  migrateStorage: ({ program }: OfProgram): string => sh`${program ?? 'bao'} operator migrate -config=FILE`,
   /**
    * Makes a new root key. For an automatic seal only: under a Shamir seal, OpenBao before 2.5.2 loses its unseal keys
    * with it.
    */
-  rotateRootKey: (): string => 'bao write -f sys/rotate/root',
-  rotateEncryptionKey: ({ program = 'bao' }: OfProgram): string => sh`${program} operator rotate`,
+  rotateRootKey: (): string => sh`${cli()} write -f sys/rotate/root`,
+  rotateEncryptionKey: ({ program }: OfProgram): string => sh`${cli({ program })} operator rotate`,
   beginRekey: (rekey: Rekey): string => `${rekeyOf(rekey)} -init -key-shares=SHARES -key-threshold=THRESHOLD`,
   giveKeyToRekey: rekeyOf,
 };

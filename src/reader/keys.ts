@@ -11,6 +11,8 @@ import { decrypt, encryptGcm, KEY_BYTES, NONCE_BYTES } from './gcm.ts';
 
 /** The entry with the root key, encrypted by the seal. */
 export const STORED_ROOT_KEY = 'core/hsm/barrier-unseal-keys';
+/** The combined unseal keys of a Shamir seal, under an encryption key. */
+export const UNSEAL_KEY = 'core/shamir-kek';
 /** The entry with the keyring, encrypted by the root key. */
 export const KEYRING = 'core/keyring';
 

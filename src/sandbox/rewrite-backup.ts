@@ -5,7 +5,8 @@ import { StateReader } from '../archive/state.ts';
 import { sumOf, sumsFile } from '../archive/sums.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
 import { parseJson } from '../base/json.ts';
-import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
+import { UNSEAL_KEY } from '../reader/keys.ts';
+import { EntryPicker, KEY_ENTRIES, storedRootKeyIn } from './core-entries.ts';
 import { bytesOfBreaks, TransactionBreaks } from './transaction-breaks.ts';
 import type { BackupPiece } from './unpack-backup.ts';
 
@@ -63,6 +64,8 @@ export function snapshotOf(state: Buffer): Buffer[] {
 /** Writes the files of a snapshot as it reads them. */
 class Rewriter {
   readonly #added: Buffer;
+  /** Whether the added entries replace the seal of the backup. */
+  readonly #hasOtherSeal: boolean;
   /** Checksums of `meta.json` and `state.bin` as they are written. */
   readonly #sums = new Map<string, string>();
   readonly #core = new EntryPicker(new Set([...KEY_ENTRIES.map((name) => `core/${name}`), ...AUDIT_TABLES]));
@@ -73,6 +76,8 @@ class Rewriter {
     // Rename in place: OpenBao ignores unknown keys, and removing an entry would change the announced size.
     if (AUDIT_TABLES.includes(name)) key.write('x', key.length - 1);
     if (name.startsWith(RATE_LIMITS)) key.write('x', RATE_LIMITS.length - 2);
+    // A server with a Shamir seal reads this entry, and OpenBao 2.6 can leave a wrong one under any other seal.
+    if (name === UNSEAL_KEY && this.#hasOtherSeal) key.write('x', key.length - 1);
     const plugin = PLUGIN.exec(name)?.[1];
     if (plugin !== undefined) this.#plugins.add(plugin);
   });
@@ -86,6 +91,7 @@ class Rewriter {
 
   constructor(added: Buffer) {
     this.#added = added;
+    this.#hasOtherSeal = storedRootKeyIn(added) !== undefined;
   }
 
   get setup(): BackupSetup {

@@ -38,7 +38,7 @@ const SETUP_TRIES = 3;
 /** The first line of a crash. The stack that follows means nothing to a user. */
 const CRASH = /^(panic|fatal error):/;
 /** Matches the lines after which a server ends or seals itself. */
-const GAVE_UP = /^panic:|^fatal error: stack overflow|error restoring leases/;
+const GAVE_UP = /^panic:|^fatal error: stack overflow|error restoring leases|error performing key upgrades/;
 
 const SETUP_BEGINS = /\[INFO\] +core: post-unseal setup starting/;
 const LEASES_LOADED = /\[INFO\] +expiration: lease restore complete/;

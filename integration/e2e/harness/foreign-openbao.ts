@@ -26,10 +26,12 @@ export interface ForeignOptions {
   readonly secrets?: readonly string[];
   /** Whether its data is in the claim `data-<pod>`, and so outlasts the pod. */
   readonly hasVolume?: boolean;
+  /** The number of its pods. Only the first is initialized. */
+  readonly replicas?: number;
 }
 
 /**
- * An unmanaged single-node OpenBao, as the official chart sets it up: http, Raft storage and a Shamir seal. It is
+ * An unmanaged OpenBao, as the official chart sets it up: http, Raft storage and a Shamir seal. It is
  * operated only through `kubectl exec … -- bao …`.
  */
 export class ForeignOpenBao {
@@ -107,14 +109,15 @@ const DATA_CLAIM = {
 
 /** The objects that the official chart would make for a server. The operator sees pods with their name label. */
 export function foreignObjects(name: string, options: ForeignOptions): Desired[] {
-  const { seal = '', storage = RAFT, secrets = [], hasVolume } = options;
+  const { seal = '', storage = RAFT, secrets = [], hasVolume, replicas = 1 } = options;
   const labels = { 'app.kubernetes.io/name': 'openbao', 'app.kubernetes.io/instance': name };
-  const api = `http://${name}-0.${name}-internal:8200`;
+  const api = `http://$(POD_NAME).${name}-internal:8200`;
   const container = {
     name: 'openbao',
     image: IMAGES.openbao,
     command: ['bao', 'server', '-config=/openbao/config/server.hcl'],
     env: [
+      { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
       { name: 'BAO_ADDR', value: 'http://127.0.0.1:8200' },
       { name: 'BAO_API_ADDR', value: api },
       { name: 'BAO_CLUSTER_ADDR', value: api.replace('http:', 'https:').replace('8200', '8201') },
@@ -152,6 +155,7 @@ export function foreignObjects(name: string, options: ForeignOptions): Desired[]
     desired(StatefulSet, {
       metadata: { name },
       spec: {
+        replicas,
         serviceName: `${name}-internal`,
         selector: { matchLabels: labels },
         template: { metadata: { labels }, spec },

@@ -77,6 +77,7 @@ export const clusterStatusSchema = z.object({
       sealType: z.string().optional().describe('Type of their seal, such as shamir, when it was last read.'),
       isEmpty: z.boolean().optional().describe('True if none of them is initialized.'),
       pod: z.string().optional().describe('Pod of the leader or, while all are empty, of the first server.'),
+      sealedPods: z.array(z.string()).optional().describe('Pods of the sealed servers, while none leads.'),
     })
     .optional()
     .describe('external: what a restore into the servers depends on.'),

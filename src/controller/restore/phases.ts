@@ -157,6 +157,14 @@ const backupOf = ({ restore }: RestoreObservation): string => restore.status?.ke
 const doubtIn = (seen: RestoreObservation): string | undefined =>
   isLost(seen) ? `Job ${seen.job?.name ?? ''} was deleted` : causeOf(seen);
 
+/** What to do if the current data could not be backed up, as the continuation of a message. */
+function wayPastBackup({ wanted, job }: RestoreObservation): string {
+  const secret = wanted?.tokenSecretRef?.name;
+  if (secret !== undefined && job?.outcome?.failure?.code === 'login-refused')
+    return `. That token is from the Secret ${secret}: put a valid one there, and restore again`;
+  return wanted?.partial ? '' : '. To restore without that backup, set preRestoreSnapshot to false';
+}
+
 /**
  * The state machine of a restore: for each phase, its acts, transitions and messages. If an act returns new
  * observations, the table is evaluated again. The final phases are listed in `ENDS`.
@@ -220,7 +228,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) =>
         'the current data could not be backed up: ' +
         withoutStop(causeOf(seen) ?? 'the report of the backup was lost') +
-        (seen.wanted?.partial ? '' : '. To restore without that backup, set preRestoreSnapshot to false'),
+        wayPastBackup(seen),
     },
     {
       when: ({ due }) => due === 'snapshot',

@@ -10,6 +10,8 @@ import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
 import { type Audience, warning, type Words, words } from '../../base/words.ts';
+import { withBaoVariables } from '../../printed/bao.ts';
+import { variablesForCommands } from '../config/bao-variables.ts';
 import { JOB_READER, machineReader } from '../config/reader.ts';
 import { type GivenFlags, type GivenSettings, type GivenText, readSettings } from '../config/settings.ts';
 import { verdictIn } from '../repository/reported-verdict.ts';
@@ -135,7 +137,8 @@ async function attempt(
   if (settings.verbose === true) resources.use(traceRequests(debug));
   try {
     requirePermit(env);
-    const result = await command.run({ ...input, settings: await withKeys(command, input) });
+    const given = { ...input, settings: await withKeys(command, input) };
+    const result = await withBaoVariables(variablesForCommands(settings, env), () => command.run(given));
     return withCandidates(command, input, { result, failure: result.failure });
   } catch (error) {
     return withCandidates(command, input, { failure: asFailure(error) });

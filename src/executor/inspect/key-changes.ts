@@ -6,7 +6,7 @@ import { type KeyChange, type KeyChanges, NO_SHARES } from '../../api/key-change
 import type { VerifiedArchive } from '../../archive/archive.ts';
 import { type BackupSide, differ, hasOtherSealType, type ServerSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
-import { STORED_ROOT_KEY } from '../../reader/keys.ts';
+import { STORED_ROOT_KEY, UNSEAL_KEY } from '../../reader/keys.ts';
 import {
   CLUSTER_INFO,
   type CoreEntries,
@@ -14,7 +14,6 @@ import {
   RECOVERY_KEY,
   ROOT_KEY_COPIES,
   sealConfigIn,
-  UNSEAL_KEY,
 } from './snapshot-facts.ts';
 
 /** A backup, and the live data that it would replace. */

@@ -4,7 +4,7 @@ import { type BackupFacts, sideOf, type SnapshotFacts } from '../../archive/fact
 import type { BackupSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { parseJson } from '../../base/json.ts';
-import { KEYRING, STORED_ROOT_KEY } from '../../reader/keys.ts';
+import { KEYRING, STORED_ROOT_KEY, UNSEAL_KEY } from '../../reader/keys.ts';
 import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
 import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
@@ -21,8 +21,6 @@ const TAR_TIME = [136, 147] as const;
 
 /** The root key under the newest encryption key, as OpenBao and as Vault store it. */
 export const ROOT_KEY_COPIES = [OF_OPENBAO, 'core/master'] as const;
-/** The combined unseal keys of a Shamir seal, under an encryption key. */
-export const UNSEAL_KEY = 'core/shamir-kek';
 /** The combined recovery keys, under the seal. */
 export const RECOVERY_KEY = 'core/recovery-key';
 /** The number and threshold of the recovery keys, not encrypted. */

@@ -68,7 +68,8 @@ async function requireIdle(leader: OpenBaoNode, signal: AbortSignal): Promise<nu
   }
   if (!generation.started) return generation.required;
   throw new Failure('config', `${leader.address}: has already begun to generate a root token`, {
-    hint: `Unless other key holders are entering their keys, cancel that: ${BAO.cancelRootGeneration(leader)}`,
+    hint:
+      'Unless other key holders are entering their keys, cancel that: ' + BAO.cancelRootGeneration(leader.forCommands),
   });
 }
 

@@ -11,7 +11,7 @@ import { overviewOf } from '../diagnosis/overview.ts';
 import { describeClusters } from '../render/cluster-table.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterStates } from '../state/cluster-state.ts';
-import { findCluster, listClusters, OTHER_NAMESPACES_HINT } from '../state/find-cluster.ts';
+import { findCluster, listClusters, OTHER_NAMESPACES_HINT, withWriteTimes } from '../state/find-cluster.ts';
 import { listKeptKeys } from '../state/kept-keys.ts';
 import { clusterCommand, type Context } from './context.ts';
 import { type OperatorFlags, operatorNamespaceOption } from './flags.ts';
@@ -47,7 +47,11 @@ export function statusCommand({ connect, output, process, log }: Context): Comma
       for (const line of leftovers) log(warning(line));
       const clusters = name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
       const now = new Date();
-      const states = await readClusterStates(access, clusters, { namespace, operatorNamespace, now });
+      const states = await readClusterStates(access, await withWriteTimes(access, clusters), {
+        namespace,
+        operatorNamespace,
+        now,
+      });
       const overviews = states.map(overviewOf);
       const [first] = overviews;
       output(name === undefined ? overviews : first, () => {

@@ -146,7 +146,7 @@ test('KEYFILE-5: a cluster that came back empty with a new key loads the old key
   const own = changedCluster({}).status?.backup?.lastSuccess?.sealKeyId ?? '';
   const firstWith = (ids: string[]) =>
     commandsOf(day(status, { sealKeys: { state: 'present', ids } }).attention).slice(0, -1);
-  const restore = 'openbao restore prod --backup=old';
+  const restore = 'openbao restore prod --backup=old --wait';
   expect(firstWith([own])).toEqual(['openbao seal-key load FILE --for=prod', restore]);
   expect(firstWith([own, '0ddba115'])).toEqual([restore]);
 });

@@ -30,7 +30,7 @@ test('a sealed member is offered an empty volume only if the seal key opens the 
     expect.stringMatching(new RegExp(`^kubectl patch pv .*Retain.* && kubectl delete pvc/data-${first} pod/${first}$`)),
   ]);
   const [two] = overviewOf(stateOf('prod', { pods: withSealed(first, second) })).attention;
-  expect(two?.says).toContain('Only if their data is the right one');
+  expect(two?.alternative).toContain('Only if their data is the right one');
   const all = withSealed(...pods.map(({ metadata }) => metadata.name));
   expect(commandsFor({ pods: all }).join()).not.toContain('pvc');
 });

@@ -1,4 +1,12 @@
-import { type Advice, describeOffer, GIVES_UP, lossItems, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
+import {
+  type Advice,
+  describeOffer,
+  GIVES_UP,
+  lossItems,
+  withAlternative,
+  wordAdvice,
+  type WordedAdvice,
+} from '../../advice/advice.ts';
 import { breakCommand, itemList, printable, wrap } from '../../base/layout.ts';
 import { joinWords, paragraph, toned, type Words, words } from '../../base/words.ts';
 import { describeUnusedDisks } from '../../model/disks.ts';
@@ -39,7 +47,7 @@ export function describeHints(hints: readonly WordedAdvice[], indent: number, no
 }
 
 function describeAdvice(
-  { says, items = [], choice, givenUp, unusedDisks, commands }: WordedAdvice,
+  { says, items = [], choice, givenUp, unusedDisks, commands, alternative }: WordedAdvice,
   indent: number,
   label: string,
   now: Date,
@@ -51,7 +59,10 @@ function describeAdvice(
     ...(choice ? ['', describeOffer(choice, now)] : []),
     ...(givenUp ? itemList(GIVES_UP, lossItems(givenUp), indent) : []),
     ...describeUnusedDisks(unusedDisks ?? [], indent, now),
-    ...others.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
+    ...withAlternative(
+      others.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
+      alternative && `\n${wrap(alternative, indent)}`,
+    ),
   ];
 }
 

@@ -139,7 +139,7 @@ test('held retention offers compare before accepting the loss', () => {
 test('the backups of a predecessor need a decision', () => {
   const found = { type: 'PredecessorBackups', status: 'True', reason: 'Undecided', message: 'found' };
   expect(commandsIn('prod', withConditions([found], undefined, { predecessor: { backup: 'old' } }))).toEqual([
-    'kubectl openbao restore prod --backup=old',
+    'kubectl openbao restore prod --backup=old --wait',
     'kubectl annotate --overwrite openbaocluster prod ' +
       'openbao.org/accepted-backup=prod/prod/20261220T181218.290Z-manual-84fa2b11.snap',
   ]);
@@ -343,7 +343,8 @@ test.each([
   [[{ exists: true }], 'kubectl edit secret bucket'],
   [
     [{ exists: false, field: 'spec.backup.tokenSecretRef' }],
-    'kubectl create secret generic bucket --from-literal=token=…',
+    'kubectl create secret generic bucket --from-literal=token=… ' +
+      '--dry-run=client --output=yaml | kubectl apply --filename=-',
   ],
   [[], 'kubectl describe openbaocluster secretless'],
 ])('the command for an unusable Secret comes from the fields %j', (secrets, command) => {

@@ -44,10 +44,7 @@ export function describeCluster(overview: Overview, now: Date): Words {
       ...part('Backups', backupsIn(overview.backups, now)),
       ...part('Removed', removedIn(overview.backups)),
       ...part('Copies', copiesIn(overview.backups?.copies ?? [], now)),
-      ...part('Rehearsal', [
-        ...keyRehearsalIn(overview.backups, now),
-        ...rehearsalIn(overview.backups?.rehearsal, now),
-      ]),
+      ...part('Rehearsal', [...keyRehearsalIn(overview.backups, now), ...rehearsalIn(overview.backups, now)]),
       ...part('Upgrade', upgradeIn(overview, now)),
       ...part('Restore', restoreIn(overview, now)),
       ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
@@ -186,14 +183,13 @@ function keyRehearsalIn({ openedWithKeys: last }: Pick<Backups, 'openedWithKeys'
   return [`with unseal keys: level ${last.level} of 4, ${ageOf(last.time, now)} ago, ID ${shortId(last.backup)}`];
 }
 
-function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
+function rehearsalIn({ rehearsal, openedWithKeys }: Partial<Backups> = {}, now: Date): string[] {
   if (rehearsal === undefined) return [];
   const { time, level = 0, message = '', lastFailure, notTried = [], older } = rehearsal;
+  const never = openedWithKeys === undefined ? ['no restore has been rehearsed yet'] : [];
   return [
     ...(lastFailure === undefined ? [] : [`last run failed ${ageOf(lastFailure.time, now)} ago (${lastFailure.code})`]),
-    time === undefined
-      ? 'no restore has been rehearsed yet'
-      : `level ${level} of 4, ${ageOf(time, now)} ago: ${message}`,
+    ...(time === undefined ? never : [`level ${level} of 4, ${ageOf(time, now)} ago: ${message}`]),
     ...(older === undefined ? [] : [`older backup ${older.result}: ${older.backup}`]),
     ...notTried.map((what) => `not tried: ${what}`),
   ];

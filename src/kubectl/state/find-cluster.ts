@@ -109,3 +109,18 @@ export async function findAppliedCluster(
 function isObserved({ metadata, status }: Stored<OpenBaoCluster>): boolean {
   return status?.observedGeneration === metadata.generation;
 }
+
+/**
+ * Reads those clusters again whose spec the operator has not seen yet. Only an object that is read by name says when
+ * its spec was written, which tells a fresh change from an operator that does not run.
+ */
+export function withWriteTimes(
+  { client }: Pick<Access<ReadOnlyClient>, 'client'>,
+  clusters: readonly Stored<OpenBaoCluster>[],
+): Promise<Stored<OpenBaoCluster>[]> {
+  return Promise.all(
+    clusters.map(async (cluster) =>
+      isObserved(cluster) ? cluster : ((await client.get(OpenBaoClusters, cluster.metadata)) ?? cluster),
+    ),
+  );
+}

@@ -57,7 +57,8 @@ async function settled(kube: OperatorFixture) {
 }
 
 const FROM_THE_TOKEN = [
-  'kubectl create secret generic restore-login --from-literal=token=…',
+  'kubectl create secret generic restore-login --from-literal=token=… ' +
+    '--dry-run=client --output=yaml | kubectl apply --filename=-',
   'kubectl openbao restore backups --token-secret=restore-login --force --wait',
   'kubectl delete pod openbao-0',
   'kubectl exec -it openbao-0 -- bao operator unseal',
@@ -108,7 +109,7 @@ test('EXTERNAL-1: servers with another cluster ID need attention, until their da
   serve(kube, NEW_ID);
   const replaced = await settled(kube);
   expect(replaced.status.backup?.summary?.state).toBe('PredecessorBackups');
-  expect(replaced.attention[0]?.commands).toEqual(FROM_THE_TOKEN);
+  expect(replaced.attention[0]?.commands).toEqual([...FROM_THE_TOKEN, FROM_THE_TOKEN.at(-1)]);
   expect(findCondition(replaced.status.conditions, 'PredecessorBackups')?.message).toContain('--force --wait');
 
   for (const server of SERVERS) kube.openbao.override(server, 'sys/health', { cluster_id: OLD_ID });

@@ -4,9 +4,10 @@ import type { Finding } from '../../../api/condition.ts';
 import { cliOf } from '../../../api/product.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { knownSealType } from '../../../archive/fit.ts';
-import type { Failure } from '../../../base/failure.ts';
+import { type Failure, withoutStop } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
 import { readStates, withNodes } from '../../../openbao/leader.ts';
+import { hasLostQuorum, LOST_QUORUM } from '../../../openbao/no-leader.ts';
 import type { ClusterAccess } from '../../../openbao/node.ts';
 import { HOW_TO_MOVE_TO_RAFT, NOT_RAFT, oncePerLeader, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
@@ -25,6 +26,8 @@ const ROUNDS_DEADLINE_MS = 2_000;
 interface ExternalState extends ServerState {
   /** Set for the one server that a restore would begin with. */
   readonly forRestore?: ClusterStatus['external'];
+  /** Set for a sealed server whose pod is known. */
+  readonly sealedPod?: string | undefined;
 }
 
 /** Reads the state of external servers, which needs no login. */
@@ -39,7 +42,10 @@ export async function readServerStates(ctx: ReadContext): Promise<readonly Exter
     if (states.some(({ role }) => role === 'active') || states.every(({ role }) => role !== 'standby')) break;
   }
   const first = firstForRestore(ctx, states);
-  if (first === undefined) return states;
+  if (first === undefined)
+    return states.map((state) =>
+      state.role === 'sealed' ? { ...state, sealedPod: podAt(ctx, state.address)?.metadata.name } : state,
+    );
   const forRestore = {
     sealType: await readSealType(access, first.address, signal),
     isEmpty: first.role === 'uninitialized' || undefined,
@@ -94,7 +100,8 @@ function restoreFactsIn(
   before: ClusterStatus,
 ): NonNullable<ClusterStatus['external']> {
   const { sealType = before.external?.sealType, ...place } = states.find((each) => each.forRestore)?.forRestore ?? {};
-  return { sealType, ...place };
+  const sealedPods = states.flatMap(({ sealedPod }) => sealedPod ?? []).toSorted();
+  return { sealType, ...place, ...(sealedPods.length > 0 && { sealedPods }) };
 }
 
 function isInitialized(states: readonly ExternalState[], before: ClusterStatus): boolean {
@@ -154,6 +161,7 @@ const ADDRESSES = 'spec.external.addresses';
 /** Why no server is the leader. Of several causes it names the one to fix first. */
 function diagnose(states: readonly ServerState[]): Diagnosis {
   const roles = new Set(states.map(({ role }) => role));
+  if (hasLostQuorum(states)) return { reason: 'QuorumLost', fix: withoutStop(LOST_QUORUM) };
   if (roles.has('standby')) return { reason: 'NoLeader', fix: whereTheLeaderIs(states) };
   if (roles.has('sealed')) {
     const program = cliOf(states.find(({ product }) => product !== undefined)?.product);

@@ -85,7 +85,8 @@ export const backupCommand: Command = {
       log,
       progress,
       signal,
-    }).catch(addTokenRepair);
+      // The backup before a restore has the token of that restore.
+    }).catch(kind === 'pre-restore' ? undefined : addTokenRepair);
     const done = await runMaintenance({
       repository,
       policy,

@@ -142,7 +142,7 @@ async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResul
     if (other !== error) input.log(warning(words`the standby gave no backup: ${asFailure(other).words}`));
     // A standby that was restarted without a leader gives no snapshot to anybody.
     const isOfServer = other !== error && asFailure(other).httpStatus === 500;
-    const how = isOfServer ? COPY_FILES : `with a token from before: ${BAO.saveSnapshot(node)}`;
+    const how = isOfServer ? COPY_FILES : `with a token from before: ${BAO.saveSnapshot(node.forCommands)}`;
     const advice = `If the quorum is lost, first save what the standby has, ${how}`;
     throw failure.with({ cause: error, hint: sentences(failure.hintWords, advice) });
   } finally {

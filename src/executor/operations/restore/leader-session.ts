@@ -2,6 +2,7 @@ import { Failure } from '../../../base/failure.ts';
 import { retry } from '../../../base/time.ts';
 import { findLeader } from '../../../openbao/leader.ts';
 import { login } from '../../../openbao/login.ts';
+import { LEADER_NOT_GIVEN } from '../../../openbao/no-leader.ts';
 import type { OpenBaoNode } from '../../../openbao/node.ts';
 import type { LiveKeysInput } from './live-keys.ts';
 
@@ -39,7 +40,10 @@ export function findLeaderWithRetries({
   return retry(() => findLeader(cluster, { signal, mustBeOnly: true }), {
     attempts: 4,
     firstDelay: 2_000,
-    shouldRetry: (error) => error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
+    shouldRetry: (error) =>
+      error instanceof Failure &&
+      ['server-unreachable', 'no-leader'].includes(error.code) &&
+      error.reason !== LEADER_NOT_GIVEN,
     signal,
   });
 }

@@ -43,7 +43,9 @@ export function refusedVersion(cluster: Cluster): string {
   if (refusal?.reason === 'Downgrade' && refusal.observedGeneration === generation && !spec.paused && wanted)
     return wanted;
   throw new Failure('config', `the operator has not refused the version of ${name}, so there is nothing to roll back`, {
-    hint: 'Set spec.version back in the manifest, and apply that. The operator must run, without spec.paused.',
+    hint:
+      `It runs ${cluster.status?.version ?? 'no version yet'}. If you have rolled back to that, it is done. ` +
+      'Otherwise set spec.version back in the manifest, and apply that. The operator must run, without spec.paused.',
   });
 }
 
