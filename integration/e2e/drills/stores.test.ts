@@ -4,6 +4,7 @@ import { expect, test } from '@jest/globals';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
 import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -90,6 +91,13 @@ test('DRILL-17: all volumes are lost, restore refuses, and the cluster is create
   await bao().setSecret('greeting', 'before the loss');
   await backUp();
   await loseVolume();
+  const shown: string[] = [];
+  const namesTheLoss = async () => {
+    shown.push(await status());
+    return shown.at(-1)?.includes('manifest=MANIFEST') || undefined;
+  };
+  await until('status names the loss', namesTheLoss, 300_000);
+  expect(shown.filter((screen) => /bao-0:? +sealed\b(?! or)/.test(screen))).toEqual([]);
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'DataMissing' });
   const refused = await terminal().type('kubectl openbao restore --yes --wait');
   expect(refused).toEqual({ code: 2, output: expect.stringContaining('volumes of bao are lost') });

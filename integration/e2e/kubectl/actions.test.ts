@@ -257,6 +257,8 @@ testCommands(runnerOn<OtherAction>(terminal), {
   async createSecret(run) {
     await run({ name: 'made', purpose: 's3' }, { fill: { '…': 'abc' } });
     expect(JSON.parse(await read('secret/made', '.data'))).toEqual({ accessKeyId: 'YWJj', secretAccessKey: 'YWJj' });
+    for (const token of ['old', 'abc']) await run({ name: 'login', purpose: 'token' }, { fill: { '…': token } });
+    expect(JSON.parse(await read('secret/login', '.data'))).toEqual({ token: 'YWJj' });
   },
   async addToSecret(run) {
     await run({ name: 'made', keys: ['token'] }, { fill: { '…': 'abc' } });
