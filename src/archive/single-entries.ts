@@ -72,6 +72,10 @@ export const SINGLE_KINDS: readonly SingleKind[] = [
   ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`${oidcProvider}${name}/`, name)),
 ];
 
+/** The paths of what a server creates in every namespace by itself, and what grants nothing. */
+export const OF_EVERY_NAMESPACE =
+  /^(?:sys\/policies\/acl\/(?:response-wrapping|control-group)|identity\/oidc\/(?:assignment\/allow_all|(?:provider|key)\/default))$/;
+
 /** The kinds that a partial restore brings back, and that no other part of a comparison has. */
 export const COMPARED_KINDS = SINGLE_KINDS.filter(({ kind }) => !['policy', 'passwordPolicy', 'quota'].includes(kind));
 

@@ -1,5 +1,11 @@
 /** Decides about the policies, and the other objects of one entry each. */
-import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS } from '../archive/single-entries.ts';
+import {
+  MFA_KEYS,
+  MFA_METHODS,
+  OF_EVERY_NAMESPACE,
+  OIDC_PUBLIC_KEYS,
+  SINGLE_KINDS,
+} from '../archive/single-entries.ts';
 import type { Draft } from './draft.ts';
 import { identityFolderOf, keysBelow, type MergeSides, type PlacedNamespace } from './inventory.ts';
 import { type Single, singlesOf } from './own-objects.ts';
@@ -30,10 +36,6 @@ export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace
   takeMfaKeys(draft, both.backup, implied.entityIds);
   if (implied.takesAll) noteAuditDevices(draft, both);
 }
-
-/** What a server creates in every namespace, and what grants nothing. */
-const OF_EVERY_NAMESPACE =
-  /^(?:sys\/policies\/acl\/(?:response-wrapping|control-group)|identity\/oidc\/(?:assignment\/allow_all|(?:provider|key)\/default))$/;
 
 /** Lists those objects in a namespace that comes back whole, and withholds the ones that are left out. */
 export function planSingleEntriesOfLost(draft: Draft, namespace: PlacedNamespace): void {

@@ -421,7 +421,7 @@ test.each([
   for (const hour of [4, 5]) await bao.run('backup', { backup: made(hour), ...bucket([hour], { predecessor }) });
   await bao.list(bucket([5]));
   expect(bao.condition('PredecessorBackups')).toMatch(
-    /^True Undecided.*8 backup.*\n.*gives up:\n- .*\n.*openbao restore bao .*\n.*annotate/,
+    /^True Undecided.*8 backup.*\n.*gives up:\n- .*\n.*openbao restore bao .*\nOr, to keep.*\n.*annotate/,
   );
   expect(bao.events.filter((reason) => reason === 'PredecessorFound')).toHaveLength(1);
   // It may be left over from a hold of the lost cluster.
@@ -438,7 +438,7 @@ test('of several predecessors none is suggested, and the restore of any one sett
   const predecessor = { count: 8, newest, finished: made(0).finished, clusters: 2 };
   await bao.run('backup', { backup: made(4, { kind: 'pre-restore' }), ...bucket([4], { predecessor }) });
   expect(bao.condition('PredecessorBackups')).toMatch(
-    /^True .*several.*\n.*gives up:\n- .*\n.*restore bao --namespace=\w+\n/,
+    /^True .*several.*\n.*gives up:\n- .*\n.*restore bao --wait --namespace=\w+\n/,
   );
   await bao.change({ status: { clusterId: '88888888-0000' } });
   expect(bao.condition('PredecessorBackups')).toMatch(/^False Settled/);
@@ -455,7 +455,7 @@ describe('a cluster that has no backup yet', () => {
 
   test('points out its predecessor before the first backup', async () => {
     expect(await listed('99999999-0000')).toMatch(
-      new RegExp(`^True Undecided.*2 backup.*\n.*restore bao --backup=${made(2).key} --namespace=team\n.*backup bao`),
+      new RegExp(`^True Undecided.*2 backup.*\n.*restore bao --backup=${made(2).key} --wait .*\nOr.*\n.*backup bao`),
     );
   });
 
@@ -466,6 +466,6 @@ describe('a cluster that has no backup yet', () => {
   test('suggests no key if it has two predecessors', async () => {
     const newest = made(0).key.replace('0a1b2c3d', '88888888');
     const predecessor = { count: 1, newest, finished: made(0).finished };
-    expect(await listed('99999999-0000', { predecessor })).toMatch(/restore bao --namespace=\w+\n/);
+    expect(await listed('99999999-0000', { predecessor })).toMatch(/restore bao --wait --namespace=\w+\n/);
   });
 });
