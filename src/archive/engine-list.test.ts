@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { MAX_IDS } from './census.ts';
 import { describeEngine } from './engine-kinds.ts';
-import { describeUnlisted, listContents, listedIds,MAX_LISTED_ENGINES } from './engine-list.ts';
+import { describeUnlisted, listContents, listedIds, MAX_LISTED_ENGINES } from './engine-list.ts';
 import type { Listable } from './lasting.ts';
 
 const NONE = { secrets: 0, versions: 0, keys: 0 };
