@@ -3,6 +3,8 @@
 /** Stands where a pattern allows anything. */
 export const ANY_SEGMENT = 'x0x';
 
+const WILDCARDS = /(?<=^|\/)\+(?=\/|$)|\*$/g;
+
 /** The beginning of a pattern up to its first wildcard, without a slash at its end. */
 export function fixedPartOf(pattern: string): string {
   return pattern.replace(/(^|\/)\+(\/.*)?$|\/?\*?$/s, '');
@@ -23,7 +25,7 @@ export function coversPath(pattern: string, path: string): boolean {
 }
 
 function sampleOf(pattern: string): string {
-  return pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, ANY_SEGMENT);
+  return pattern.replace(WILDCARDS, ANY_SEGMENT);
 }
 
 /** A path that a pattern covers, and for `folder/*` also the folder. None has a slash at its end. */
@@ -61,7 +63,7 @@ export function patternsMeet(one: string, other: string): boolean {
 /** Whether a server takes the rules of `one` for a request that both patterns cover, and ignores those of `other`. */
 export function takesPrecedence(one: string, other: string): boolean {
   const rankOf = (pattern: string): number[] => {
-    const wildcards = [...pattern.matchAll(/(?<=^|\/)\+(?=\/|$)|\*$/g)];
+    const wildcards = [...pattern.matchAll(WILDCARDS)];
     return [wildcards[0]?.index ?? Infinity, pattern.endsWith('*') ? 0 : 1, -wildcards.length, pattern.length];
   };
   const first = rankOf(one);

@@ -20,7 +20,7 @@ import { compareNames } from '../../reader/folders.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/common/paths.ts';
 import { readMountRows } from '../../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../../sandbox/login.ts';
-import { sandboxServerEntries, sandboxStorage } from './sandbox-storage.ts';
+import { type RawRequest, sandboxServerEntries, sandboxStorage } from './sandbox-storage.ts';
 
 /** The namespaces and mounts of a sandbox. */
 export function sandboxTables(sandbox: SandboxLogin): MountTables {
@@ -54,14 +54,13 @@ export function sandboxBackup(
     readPlain: (secret) => readPlain(sandbox, secret).catch(asUnreadable(secret)),
     readVersion: (secret, version, state) => readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
     storage: (namespace, table, path) => readStorage(sandbox, namespace, table, path),
-    serverEntries: (namespace, folder) =>
-      sandboxServerEntries(
-        (method, path, query) => requestSandbox(sandbox, method, path, query && { query }),
-        namespace,
-        folder,
-      ),
+    serverEntries: (namespace, folder) => sandboxServerEntries(rawRequestTo(sandbox), namespace, folder),
     readApi,
   };
+}
+
+function rawRequestTo(sandbox: SandboxLogin): RawRequest {
+  return (method, path, query) => requestSandbox(sandbox, method, path, query && { query });
 }
 
 async function readStorage(
@@ -72,7 +71,7 @@ async function readStorage(
 ): Promise<MountStorage> {
   const mount = new Map(await readMountRows(sandbox, namespace, table)).get(path);
   if (mount === undefined) throw new Failure('internal', 'the storage of an unknown mount was requested');
-  return sandboxStorage((method, below, query) => requestSandbox(sandbox, method, below, query && { query }), {
+  return sandboxStorage(rawRequestTo(sandbox), {
     namespace,
     table,
     path,

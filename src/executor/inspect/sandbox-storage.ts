@@ -5,7 +5,8 @@ import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../../recovery/common/paths.ts';
 import { rawFolderOf, rawRootOf } from '../../sandbox/login.ts';
 
-type Request = (method: string, path: string, query?: Record<string, string>) => Promise<unknown>;
+/** Sends a request to a sandbox. */
+export type RawRequest = (method: string, path: string, query?: Record<string, string>) => Promise<unknown>;
 
 /** A mount of a sandbox. */
 export interface SandboxMount {
@@ -19,19 +20,23 @@ export interface SandboxMount {
 const rawSchema = z.object({ data: z.object({ value: z.base64().nullable() }) });
 
 /** The lasting entries of a mount, read through `sys/raw`: no other endpoint returns a private key. */
-export async function sandboxStorage(request: Request, mount: SandboxMount): Promise<MountStorage> {
+export async function sandboxStorage(request: RawRequest, mount: SandboxMount): Promise<MountStorage> {
   const { table, path, type } = mount;
   return rawStorage(request, await rawFolderOf(request, mount), path, (key) => isLastingEntry(table, type, key));
 }
 
 /** As `OpenedBackup.serverEntries`. */
-export async function sandboxServerEntries(request: Request, namespace: string, folder: string): Promise<MountStorage> {
+export async function sandboxServerEntries(
+  request: RawRequest,
+  namespace: string,
+  folder: string,
+): Promise<MountStorage> {
   return rawStorage(request, (await rawRootOf(request, namespace)) + folder, namespace + folder, () => true);
 }
 
 /** @param path names the folder `root` in a failure */
 async function rawStorage(
-  request: Request,
+  request: RawRequest,
   root: string,
   path: string,
   isWanted: (key: string) => boolean,

@@ -14,13 +14,16 @@ import type { FollowUp, StaticRole } from '../restore/follow-up.ts';
 import type { LeaderSession } from '../restore/leader-session.ts';
 import type { EarlierRuns } from './earlier-runs.ts';
 
-/** What follows a plan or, if it has no items, what has followed the earlier runs of this backup. */
-export function findPartialFollowUp(
+/**
+ * What follows a plan or, if it has no items, what has followed the earlier runs of this backup.
+ * @param readLocked is called only if an auth method comes back that locks users out
+ */
+export async function findPartialFollowUp(
   { sides, items }: MergePlan,
   { restoredAt }: EarlierRuns,
   servers: ServerHealth,
-  locked: readonly LockedUser[] | undefined,
-): FollowUp {
+  readLocked: () => Promise<readonly LockedUser[] | undefined>,
+): Promise<FollowUp> {
   const { backup, live } = sides;
   const isRestored = (uuid: string): boolean =>
     items.length > 0 ? items.some(({ id }) => id === uuid) : restoredAt?.(uuid) !== undefined;
@@ -28,12 +31,12 @@ export function findPartialFollowUp(
   const methods = [...backup.mounts.values()].filter(
     ({ table, row }) => table === 'auth' && LOCKING_TYPES.includes(row.type) && isRestored(row.uuid),
   );
-  const ofMethods = locked?.filter(({ accessor }) => methods.some(({ row }) => row.accessor === accessor));
+  const locked = methods.length === 0 ? [] : await readLocked();
   return {
     program: cliOf(servers.product),
     hasReadingStandbys: hasStandbyReads(servers) && live.survey.archive.members.length > 1,
     sealableNamespaces: children.flatMap(({ closed, path }) => (closed === 'OwnSeal' ? path : [])).sort(),
-    lockedUsers: methods.length === 0 ? [] : (ofMethods ?? 'Unnamed'),
+    lockedUsers: locked?.filter(({ accessor }) => methods.some(({ row }) => row.accessor === accessor)) ?? 'Unnamed',
     staticRoles: staticRolesIn(backup, isRestored),
   };
 }

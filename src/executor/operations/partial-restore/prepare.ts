@@ -84,7 +84,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const planned = await mergeWith(input, { backup, earlier }, fresh, { isRehearsed: false });
   const { merge, snapshot } = planned;
   const { items } = merge;
-  const followUp = findPartialFollowUp(merge, earlier, servers, await readLockedUsers(leader, { token, signal }));
+  const followUp = await findPartialFollowUp(merge, earlier, servers, () => readLockedUsers(leader, { token, signal }));
   const plan: PartialPlan = {
     ...planOf(input, planned),
     newer: findNewerBackups(earlier.catalogue, backup.inventory, items),

@@ -1,4 +1,5 @@
 /** Finds the mounts of a backup that were built into its server, and that a later version has only as plugins. */
+import { isExternalMount } from '../../../api/external-mount.ts';
 import { needsPlugin } from '../../../api/mount-types.ts';
 import { mountsBelow } from '../../inspect/all-mounts.ts';
 import type { BackupOpener, BackupToOpen } from '../open-backup.ts';
@@ -14,7 +15,7 @@ export function findMountsWithoutPlugin(
 ): Promise<string[]> {
   return opener.open(backup, { kind: 'secret', path: 'sys/mounts' }, async (opened) =>
     (await mountsBelow(opened)).flatMap(({ namespace, mount, table, entry: { type, plugin_version: pinned } }) => {
-      const isBuiltIn = typeof pinned !== 'string' || pinned === '' || pinned.includes('+builtin');
+      const isBuiltIn = !isExternalMount({ type, plugin_version: typeof pinned === 'string' ? pinned : '' }, []);
       const isLost = isBuiltIn && needsPlugin(version, table === 'auth' ? 'auth' : 'secret', type);
       return isLost ? `${namespace}${mount} (${type})` : [];
     }),
